@@ -22,8 +22,8 @@ export interface StartProblem extends Problem<StartReason> {
 /** The controllers' refusal comes first, and then the latest word on the pod: its own, or the delivery's. */
 export function symptomOf(pod: WaitingPod): Symptom {
   if (pod.kind === 'ineligible')
-    return isNormalAtStart(pod.reason) ? (pod.told ?? pod.facts.failure ?? pod) : pod;
-  const symptom = pod.told ?? pod.problem ?? pod.facts.failure;
+    return isNormalAtStart(pod.reason) ? (pod.waitFailure ?? pod.facts.failure ?? pod) : pod;
+  const symptom = pod.waitFailure ?? pod.problem ?? pod.facts.failure;
   return symptom && !isNormalAtStart(symptom.reason) ? symptom : { reason: 'in-progress' };
 }
 

@@ -1,6 +1,5 @@
 import { type Backoff, backoffDelay } from '../../shared/base/backoff.ts';
 import { pause } from '../../shared/base/clock.ts';
-import { ranOutOfMemory } from '../../shared/kube/init-facts.ts';
 import type { KubeletVersionOf } from '../../shared/kube/kubelet-versions.ts';
 import { reasonOfAnswer } from '../../shared/vault/client/vault-reason.ts';
 import type { ConnectionFailure } from '../../shared/wire/problems/starting/delays.ts';
@@ -11,7 +10,7 @@ import type { Delivery, LeadershipGuard, PositiveAnswer } from './delivery.ts';
 import type { EligibilityOptions } from './eligibility.ts';
 import type { Pusher } from './pusher.ts';
 import type { Backlog } from './queue/backlog.ts';
-import { mayLogInAt, type PodMintLimit, withRejectedLogin } from './queue/limits.ts';
+import type { PodMintLimit } from './queue/limits.ts';
 import type { QueueDeps } from './queue/mint-queue.ts';
 import type { Turn, WorkQueue } from './queue/work-queue.ts';
 import type { PodReports } from './reporters/pod-reports.ts';
@@ -72,15 +71,16 @@ type Wait = { readonly ms: number; readonly symptom: Symptom } | undefined;
 export async function deliver(delivery: Delivery, deps: SharedDeliveryDeps): Promise<void> {
   if (delivery.target.inheritsToken) await delivery.pause(deps.clock, INHERITED_TOKEN_WAIT_MS);
   const { variables } = delivery.pod.facts;
-  if (variables) delivery.kubeletVersion = await deps.kubeletVersionOf(variables.node);
+  // This goes into each push, so that the init container can keep the app from starting with empty variables.
+  const kubeletVersion = variables && (await deps.kubeletVersionOf(variables.node));
   while (delivery.outcome === undefined) {
     delivery.beginAttempt();
-    const wait = await attempt(delivery, deps);
+    const wait = await attempt(delivery, kubeletVersion, deps);
     if (wait !== undefined && !delivery.isInterrupted && delivery.outcome === undefined) {
-      delivery.step = {
+      delivery.enter({
         kind: wait.ms === Infinity ? 'given-up' : 'waiting',
         symptom: wait.symptom,
-      };
+      });
       deps.backlog.remove(delivery);
       deps.reports.waiting(delivery, wait.symptom);
       await waitForRetry(delivery, wait, deps);
@@ -106,16 +106,19 @@ async function waitForRetry(
  * Waits for the pod's turn, gets a wrapped secret_id from Vault (`mint`), sends it to the init container (`push`), and
  * waits until the pod's status confirms the delivery.
  */
-async function attempt(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wait> {
+async function attempt(
+  delivery: Delivery,
+  kubeletVersion: string | undefined,
+  deps: SharedDeliveryDeps,
+): Promise<Wait> {
   const { queue, reports, clock } = deps;
-  const { unsentToken, mustProbe, address } = delivery;
-  const task = unsentToken !== undefined ? 'push' : mustProbe ? 'probe' : 'mint';
-  const limitMs = task === 'mint' ? mintLimitDelayMs(delivery, deps) : 0;
-  const after = delivery.pod.lastSetback;
+  const { next, address } = delivery;
+  const limitMs = next.kind === 'mint' ? mintLimitDelayMs(delivery, deps) : 0;
+  const after = delivery.pod.lastFailedPush;
   if (limitMs > 0)
     return { ms: limitMs, symptom: { reason: 'mint-limit', ...(after && { after }) } };
 
-  const turnOrReason = await queue.waitForTurn(delivery, task, (problem) =>
+  const turnOrReason = await queue.waitForTurn(delivery, next.kind, (problem) =>
     reports.waiting(delivery, problem),
   );
   if (turnOrReason === 'interrupted') return undefined;
@@ -125,15 +128,15 @@ async function attempt(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wa
   using turn = turnOrReason;
   deps.backlog.remove(delivery);
 
-  if (task === 'probe') return await probe(delivery, deps);
-  if (unsentToken !== undefined && !isSafelyWithinTtl(unsentToken, clock.now())) {
+  if (next.kind === 'probe') return await probe(delivery, deps);
+  if (next.kind === 'push' && !isSafelyWithinTtl(next.token, clock.now())) {
     return handleExpiry(delivery, deps);
   }
-  const token = unsentToken ?? (await mint(delivery, turn, deps));
+  const token = next.kind === 'push' ? next.token : await mint(delivery, turn, deps);
   if (token === undefined) return undefined;
-  delivery.unsentToken = token;
+  delivery.keepUnsent(token);
   if (!deps.confirmLead() || delivery.isInterrupted) return discardUnsent(delivery, deps);
-  return await push(delivery, token, turn, deps);
+  return await push(delivery, { token, kubeletVersion }, turn, deps);
 }
 
 /**
@@ -142,7 +145,7 @@ async function attempt(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wa
  */
 function mintLimitDelayMs({ pod }: Delivery, { mintLimit, clock }: SharedDeliveryDeps): number {
   const now = clock.now();
-  const at = Math.max(mintLimit.mayMintAt(pod.facts.uid, now), mayLogInAt(pod.rejectedLogins, now));
+  const at = Math.max(mintLimit.mayMintAt(pod.facts.uid, now), pod.mayLogInAt(now));
   return at - now;
 }
 
@@ -155,7 +158,7 @@ async function mint(
   const { queue, mintLimit, vault, report, clock } = deps;
   const { pod, role } = delivery.podAndRole;
   const requestedAt = clock.now();
-  delivery.step = { kind: 'minting' };
+  delivery.enter({ kind: 'minting' });
   mintLimit.record(pod.uid, requestedAt);
   const minted = await vault.mint(role, pod).catch(toVaultFailure);
   turn.release('minting');
@@ -176,12 +179,12 @@ async function mint(
 
 async function push(
   delivery: Delivery,
-  token: WrappingToken,
+  { token, kubeletVersion }: { token: WrappingToken; kubeletVersion: string | undefined },
   turn: Turn,
   deps: SharedDeliveryDeps,
 ): Promise<Wait> {
   const { pusher, secretIds, report, reports, clock } = deps;
-  const { target, podAndRole, kubeletVersion, accessor: previousAccessor } = delivery;
+  const { target, podAndRole, accessor: previousAccessor } = delivery;
   const onConnected = () => {
     // If this process was paused, it may have lost the leadership meanwhile. Stepping down then aborts the push.
     deps.confirmLead();
@@ -190,7 +193,7 @@ async function push(
     secretIds.track(token, podAndRole.pod.uid, target.start);
     delivery.markSent(token, clock.now());
   };
-  delivery.step = { kind: 'connecting' };
+  delivery.enter({ kind: 'connecting' });
   const outcome = await pusher.push({ ...target, kubeletVersion }, token, {
     signal: delivery.newSignal(),
     onConnected,
@@ -207,12 +210,12 @@ async function push(
   if (reply.kind === 'taken' || (reply.kind === 'answered' && reply.result === 'exchanged')) {
     report({ kind: 'pushed', ...podAndRole });
     reports.answerContradicted(delivery);
-    if (reply.kind === 'answered') delivery.unconfirmedToken = token;
+    if (reply.kind === 'answered') delivery.replaceUnconfirmed(token);
     return await confirm(delivery, token, reply.kind === 'taken' ? 'taken' : 'exchanged', deps);
   }
 
   // The push has not given the pod a credential, so the secret_id is no longer needed.
-  delivery.accessor = previousAccessor;
+  delivery.restoreAccessor(previousAccessor);
   secretIds.forget(token, podAndRole.pod.uid);
   void secretIds.destroy(token);
   const isUsedByPod =
@@ -240,7 +243,7 @@ async function confirm(
 ): Promise<Wait> {
   const { pusher, reports, secretIds, clock } = deps;
   if (delivery.outcome !== undefined) return undefined;
-  delivery.step = { kind: 'sent', token, answer };
+  delivery.markAnswered(token, answer);
   deps.recheck(delivery);
   for (;;) {
     await delivery.pause(clock, CONFIRMATION_TIMEOUT_MS);
@@ -295,16 +298,15 @@ function handleErrorAnswer(delivery: Delivery, symptom: Symptom, deps: SharedDel
   if (!('text' in symptom)) return backOff(delivery, symptom, deps);
   // The pod passes on Vault's words for its refusal.
   if (reasonOfAnswer(400, symptom.text) === 'secret-id-rejected') {
-    delivery.pod.rejectedLogins = withRejectedLogin(delivery.pod.rejectedLogins, deps.clock.now());
+    delivery.pod.recordRejectedLogin(deps.clock.now());
   }
   // A new token would not help: the init container waits for a secret, or has to restart first.
   if (symptom.reason === 'write-failed') {
-    delivery.pod.lastSetback = symptom;
+    delivery.pod.recordFailedPush(symptom);
     return { ms: Infinity, symptom };
   }
   if (symptom.reason !== 'busy') return backOff(delivery, symptom, deps);
-  delivery.busyAnswers += 1;
-  return { ms: backoffDelay(POD_BACKOFF, delivery.busyAnswers, 1), symptom };
+  return { ms: backoffDelay(POD_BACKOFF, delivery.countBusyAnswer(), 1), symptom };
 }
 
 /**
@@ -313,20 +315,19 @@ function handleErrorAnswer(delivery: Delivery, symptom: Symptom, deps: SharedDel
  */
 function handleExpiry(delivery: Delivery, deps: SharedDeliveryDeps): Wait {
   deps.report({ kind: 'undelivered', ...delivery.podAndRole });
-  delivery.mustProbe = true;
+  delivery.requireProbe();
   return discardUnsent(delivery, deps);
 }
 
 async function probe(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wait> {
-  delivery.step = { kind: 'probing' };
+  delivery.enter({ kind: 'probing' });
   const outcome = await deps.pusher.probe(delivery.target, delivery.newSignal());
   if (delivery.isInterrupted) return undefined;
   if (outcome.kind === 'unreachable') return handleNotListening(delivery, outcome, deps);
   // A sidecar may have its credential from an earlier start or from a Job's init container. If it is ready, it has.
   if (outcome.kind === 'ready' && delivery.target.mayAlreadyHaveCredential)
     deps.succeeded(delivery);
-  delivery.mustProbe = false;
-  delivery.failedConnections = 0;
+  delivery.markListening();
   return undefined;
 }
 
@@ -335,37 +336,31 @@ function handleNotListening(
   failure: ConnectionFailure,
   { random, clock }: SharedDeliveryDeps,
 ): NonNullable<Wait> {
-  if (delivery.failedConnections === 0) {
-    delivery.failingSince = clock.now();
-    delivery.stall = undefined;
-  }
-  delivery.failedConnections += 1;
+  const { count, stall } = delivery.countFailedConnection(failure, clock.now());
   const { address, target } = delivery;
-  if (target.connectsFrom && failure.timeout === 'tls-timeout') delivery.stall = failure;
-  const bothWays = target.connectsFrom && !delivery.stall && { isBothWays: true };
-  const { detail, timeout } = delivery.stall ?? failure;
+  const bothWays = target.connectsFrom && !stall && { isBothWays: true };
+  const { detail, timeout, isRefused } = stall ?? failure;
   const symptom = {
     detail,
     ...(timeout && { timeout }),
+    ...(isRefused && { isRefused }),
     reason: 'not-listening',
     address,
     ...bothWays,
   } as const;
-  return { ms: backoffDelay(LISTEN_BACKOFF, delivery.failedConnections, random()), symptom };
+  return { ms: backoffDelay(LISTEN_BACKOFF, count, random()), symptom };
 }
 
 /**
  * Counts a failure of the pod itself, and returns the growing delay before the next attempt, which needs a new token.
  */
 function backOff(delivery: Delivery, symptom: Symptom, { random }: SharedDeliveryDeps): Wait {
-  delivery.failures += 1;
-  delivery.pod.lastSetback = symptom;
-  return { ms: backoffDelay(POD_BACKOFF, delivery.failures, random()), symptom };
+  return { ms: backoffDelay(POD_BACKOFF, delivery.countFailure(symptom), random()), symptom };
 }
 
 function discardUnsent(delivery: Delivery, { secretIds }: SharedDeliveryDeps): undefined {
-  if (delivery.unsentToken !== undefined) void secretIds.destroy(delivery.unsentToken);
-  delivery.unsentToken = undefined;
+  const token = delivery.takeUnsent();
+  if (token !== undefined) void secretIds.destroy(token);
 }
 
 /** A container that is killed drops its connection at once, but the kubelet takes a few seconds to say why. */
@@ -379,7 +374,7 @@ const KILL_SHOWS_WITHIN_MS = 10_000;
  *   `possible` means that no answer came, so the init container itself may have used the token.
  */
 async function checkForInterception(
-  { podAndRole, pod, target }: Delivery,
+  delivery: Delivery,
   token: WrappingToken,
   certainty: 'suspected' | 'possible',
   { vault, clock, report }: SharedDeliveryDeps,
@@ -389,9 +384,9 @@ async function checkForInterception(
   if (!isGone || !isSafelyWithinTtl(token, clock.now())) return;
   if (certainty === 'possible') {
     await pause(clock, KILL_SHOWS_WITHIN_MS);
-    if (ranOutOfMemory(target.start, pod.facts)) return;
+    if (delivery.wasKilledOrDeleted) return;
   }
-  report({ kind: 'interception', certainty, ...podAndRole, accessor: token.accessor });
+  report({ kind: 'interception', certainty, ...delivery.podAndRole, accessor: token.accessor });
 }
 
 /** The texts in the reply come from the pod. The pusher has already sanitised them and removed the token from them. */

@@ -5,9 +5,10 @@ import { hasEnded, type PodEvent, type PodFacts } from '../../shared/kube/pod-fa
 import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
 import { qualifiedName } from '../../shared/wire/role.ts';
 import { type DeliveryDeps, deliver, type SharedDeliveryDeps } from './deliver.ts';
-import { Delivery, type KnownPod } from './delivery.ts';
+import type { Delivery } from './delivery.ts';
 import { checkEligibility, type EligiblePod, type Ineligible } from './eligibility.ts';
 import { followWait } from './follow-wait.ts';
+import { KnownPod } from './known-pod.ts';
 import { Backlog } from './queue/backlog.ts';
 import { PodMintLimit } from './queue/limits.ts';
 import { WorkQueue } from './queue/work-queue.ts';
@@ -87,7 +88,7 @@ export class DeliveryController {
     const delivery = this.#pods.get(observed.uid)?.delivery;
     const facts = delivery?.withSidecarDoubt(observed, isLeading) ?? observed;
     if (delivery !== undefined) {
-      delivery.pod.facts = facts;
+      delivery.pod.update(facts);
       // Only exit code 0 proves that the pod has its credential. `exitCodeOf` also returns 0 for a sidecar that has
       // started.
       const exitCode = exitCodeOf(delivery.target.start, facts);
@@ -101,20 +102,19 @@ export class DeliveryController {
     const isFailureReported = delivery?.step.kind === 'given-up';
     if (eligibility.kind === 'not-needed') {
       const known = this.#pods.get(facts.uid);
+      known?.update(facts);
       // With restartPolicy Never, the pod ends with the first failure of its init container.
-      if (known && facts.phase === 'Failed')
-        reports.initFailed({ ...known, facts }, isFailureReported);
+      if (known && facts.phase === 'Failed') reports.initFailed(known, isFailureReported);
       // A pod with vault-role has no delivery whose Event would end its warning. Only readiness proves that the wait is over.
       if (known?.warning?.report.kind === 'init-waiting' && !facts.deleting && !hasEnded(facts)) {
-        known.facts = facts;
         if (successfulStart(facts) === undefined) return;
         reports.waitEnded(known);
       }
-      return this.#cancelAndForget(facts.uid);
+      return this.#cancelAndForget(facts.uid, 'not-needed');
     }
-    const pod = this.#pods.get(facts.uid) ?? { facts, seenAt: this.#deps.clock.now() };
+    const pod = this.#pods.get(facts.uid) ?? new KnownPod(facts, this.#deps.clock.now());
     this.#pods.set(facts.uid, pod);
-    pod.facts = facts;
+    pod.update(facts);
     if (eligibility.kind === 'eligible') this.#ensureDelivery(pod, eligibility.pod);
     else this.#markIneligible(pod, eligibility);
     reports.initFailed(pod, isFailureReported);
@@ -122,24 +122,17 @@ export class DeliveryController {
   }
 
   #ensureFollowed(pod: KnownPod): void {
-    const { facts, delivery, isFollowed } = pod;
-    if (isFollowed || !facts.waitsForSecrets || facts.initState.kind !== 'running') return;
+    const { facts, delivery } = pod;
+    if (!facts.waitsForSecrets || facts.initState.kind !== 'running') return;
     if (delivery && !this.#running.has(delivery)) return;
-    pod.isFollowed = true;
-    void followWait(pod, this.#pods, this.#deps);
+    if (pod.startFollowing()) void followWait(pod, this.#pods, this.#deps);
   }
 
   #ensureDelivery(pod: KnownPod, target: EligiblePod): void {
-    if (pod.delivery !== undefined && isSameTarget(pod.delivery.target, target)) {
-      pod.delivery.target = target;
-      pod.delivery.mustProbe ||= target.mayAlreadyHaveCredential;
-      return;
-    }
+    if (pod.delivery !== undefined && isSameTarget(pod.delivery.target, target))
+      return pod.delivery.updateTarget(target);
     this.#finish(pod.delivery, 'cancelled');
-    const delivery = new Delivery(pod, target, this.#deps.clock.now());
-    pod.delivery = delivery;
-    pod.ineligible = undefined;
-    this.#deps.backlog.add(delivery);
+    this.#deps.backlog.add(pod.newDelivery(target, this.#deps.clock.now()));
   }
 
   #start(delivery: Delivery): void {
@@ -158,9 +151,8 @@ export class DeliveryController {
   #markIneligible(pod: KnownPod, ineligible: Ineligible): void {
     const previous = pod.ineligible;
     this.#finish(pod.delivery, 'cancelled');
-    pod.delivery = undefined;
     if (previous?.reason === ineligible.reason && previous.detail === ineligible.detail) return;
-    pod.ineligible = ineligible;
+    pod.markIneligible(ineligible);
     this.#deps.reports.ineligible(pod);
   }
 
@@ -172,17 +164,17 @@ export class DeliveryController {
   }
 
   #podDeleted(uid: string): void {
-    this.#cancelAndForget(uid);
+    this.#cancelAndForget(uid, 'deleted');
     this.#warnings.forget(uid);
     this.#deps.mintLimit.forget(uid);
     this.#deps.secretIds.podDeleted(uid);
   }
 
-  #cancelAndForget(uid: string): void {
+  #cancelAndForget(uid: string, why: 'not-needed' | 'deleted'): void {
     const pod = this.#pods.get(uid);
     if (pod === undefined) return;
     this.#finish(pod.delivery, 'cancelled');
-    pod.isForgotten = true;
+    pod.forget(why);
     this.#pods.delete(uid);
   }
 
@@ -200,7 +192,7 @@ export class DeliveryController {
     this.#warnings.takeOver();
     // A new leader retries the waiting pods at once, and reports again why they are waiting.
     for (const delivery of this.#running) {
-      delivery.reportedReason = undefined;
+      delivery.resetReports();
       if (delivery.step.kind === 'waiting' || this.#mintProblemOf(delivery)) delivery.interrupt();
     }
     queue.scheduleDispatch();
@@ -255,8 +247,10 @@ export class DeliveryController {
         yield { ...obsolete, facts, sinceMs: seenAt };
         continue;
       }
-      const told = warning?.report.kind === 'init-waiting' && { told: warning.report.failure };
-      if (ineligible !== undefined) yield { ...ineligible, facts, sinceMs: seenAt, ...told };
+      const waitFailure = warning?.report.kind === 'init-waiting' && {
+        waitFailure: warning.report.failure,
+      };
+      if (ineligible !== undefined) yield { ...ineligible, facts, sinceMs: seenAt, ...waitFailure };
       if (delivery === undefined) continue;
       const reason = this.#mintProblemOf(delivery)?.reason ?? delivery.waitReason;
       const needsMint = delivery.step.kind === 'queued' || delivery.step.kind === 'minting';
@@ -266,13 +260,13 @@ export class DeliveryController {
       );
       const problem = (needsMint && mintProblem) || delivery.problem;
       const sinceMs = delivery.target.start.restartCount > 0 ? seenAt : delivery.seenAt;
-      yield { kind: 'waiting', reason, problem, facts, sinceMs, ...told };
+      yield { kind: 'waiting', reason, problem, facts, sinceMs, ...waitFailure };
     }
   }
 
   /** If the pod is queued for a secret_id, returns the problem with Vault or with its role that holds it up. */
-  #mintProblemOf({ step, unsentToken, pod, target }: Delivery): Symptom | undefined {
-    if (step.kind !== 'queued' || unsentToken !== undefined) return undefined;
+  #mintProblemOf({ step, next, pod, target }: Delivery): Symptom | undefined {
+    if (step.kind !== 'queued' || next.kind === 'push') return undefined;
     return this.#deps.queue.mints.problemFor(pod.facts.namespace, target.role);
   }
 

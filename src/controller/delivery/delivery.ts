@@ -5,43 +5,14 @@
 
 import type { Clock } from '../../shared/base/clock.ts';
 import { hostPort } from '../../shared/base/ip.ts';
-import { type InitFailure, sameStart, successfulStart } from '../../shared/kube/init-facts.ts';
+import { ranOutOfMemory, sameStart, successfulStart } from '../../shared/kube/init-facts.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { ConnectionFailure } from '../../shared/wire/problems/starting/delays.ts';
 import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
 import type { WrappingToken } from './credential-source.ts';
-import type { EligiblePod, Ineligible } from './eligibility.ts';
-import type { RejectedLogins } from './queue/limits.ts';
-import type {
-  PodAndRole,
-  PodRef,
-  ProblemReport,
-  StepTimes,
-  WaitReason,
-} from './reporters/delivery-report.ts';
-
-/** A pod that asks for a credential and has none yet. */
-export interface KnownPod {
-  facts: PodFacts;
-  readonly seenAt: number;
-  /** A pod has either a `delivery` or the reason why it is `ineligible`, never both. */
-  delivery?: Delivery | undefined;
-  ineligible?: Ineligible | undefined;
-  /** While this is set, it is the only problem that is reported, because the others follow from it. */
-  obsolete?: Ineligible | undefined;
-  /** The pod's logins that Vault has rejected, including those of earlier starts of the init container. */
-  rejectedLogins?: RejectedLogins;
-  /** The last failure of the init container that was reported, so that no failure is reported twice. */
-  reportedFailure?: InitFailure;
-  /** This leader's last report on why the pod waits, and its time (ms, monotonic). */
-  warning?: { readonly report: ProblemReport; readonly at: number } | undefined;
-  /** The last problem that has cost the pod a secret_id, in any start of the init container. */
-  lastSetback?: Symptom;
-  /** Whether `followWait` is running for this pod. */
-  isFollowed?: boolean;
-  /** The pod needs no credential any more, or is gone. */
-  isForgotten?: boolean;
-}
+import type { EligiblePod } from './eligibility.ts';
+import type { KnownPod } from './known-pod.ts';
+import type { PodAndRole, PodRef, StepTimes, WaitReason } from './reporters/delivery-report.ts';
 
 /**
  * Checks the leadership term just before an action. A process that was paused can lose its term, and then run any timer
@@ -69,77 +40,112 @@ type Step =
   /** The token was sent. `answer` is set once the init container says that it has a credential. */
   | { readonly kind: 'sent'; readonly token: WrappingToken; readonly answer?: PositiveAnswer };
 
+/**
+ * What the next attempt begins with.
+ * - `probe` checks that the init container is waiting before another token is minted. That is needed after a token has
+ *   expired unsent, and when a sidecar may already have its credential.
+ * - `push` sends a token that was minted but has not left the controller. `after` follows once that token is gone.
+ */
+type Next =
+  | { readonly kind: 'mint' | 'probe' }
+  | { readonly kind: 'push'; readonly token: WrappingToken; readonly after: 'mint' | 'probe' };
+
+/** A series of connections that have failed. */
+export interface FailedConnections {
+  readonly count: number;
+  /** When the first failed (ms, monotonic). */
+  readonly since: number;
+  /**
+   * The last that stalled in its TLS handshake. If large packets are lost, the pod never learns that its reverse
+   * connection was used, and opens no new one. So later attempts look as if it had never connected.
+   */
+  readonly stall: ConnectionFailure | undefined;
+}
+
 /** The state of one call of `deliver`. The controller uses it to observe, interrupt and end that call. */
 export class Delivery {
   readonly pod: KnownPod;
-  /**
-   * The init container that gets the push. This is replaced when the pod's status adds the container ID for the same
-   * start of the container.
-   */
-  target: EligiblePod;
-  step: Step = { kind: 'queued' };
-  /** A token that was minted but has not left the controller, so it can still be pushed. */
-  unsentToken: WrappingToken | undefined;
-  /** The token that was answered with `exchanged`, while the pod's status has neither confirmed nor contradicted that. */
-  unconfirmedToken: WrappingToken | undefined;
-  /** Goes into each push, so that the init container can keep the app from starting with empty variables. */
-  kubeletVersion: string | undefined;
-  /** The accessor of the secret_id that the init container most likely uses. */
-  accessor: string | undefined;
   /** When the controller saw the init container running (ms, monotonic). */
   readonly seenAt: number;
   /** Whether the init container certainly had no credential at `seenAt`. */
   readonly hadNoCredential: boolean;
-  readonly times: StepTimes = { minted: undefined, pushed: undefined, answered: undefined };
-  /** When the first of the `failedConnections` failed (ms, monotonic). */
-  failingSince = 0;
-  /**
-   * The last of the `failedConnections` that stalled in its TLS handshake. If large packets are lost, the pod never
-   * learns that its reverse connection was used, and opens no new one. So later attempts look as if it had never connected.
-   */
-  stall: ConnectionFailure | undefined;
-  /** Each of these three counters has its own backoff. `failedConnections` counts only consecutive failures. */
-  failedConnections = 0;
-  busyAnswers = 0;
-  failures = 0;
-  /**
-   * Whether the controller must check that the init container is waiting before it mints another token. That is so
-   * after a token has expired unsent, and when a sidecar may already have its credential.
-   */
-  mustProbe: boolean;
-  /** The last wait reason that was reported since this controller became the leader. */
-  reportedReason: string | undefined;
-  /** The last problem with the pod itself. Unlike `step`, it is kept during the next attempt. */
-  problem: Symptom | undefined;
-  /** The outcome is undefined while the delivery is in progress. */
-  outcome: 'succeeded' | 'cancelled' | undefined;
-  /** Whether the current attempt should stop, because the delivery has ended or the leadership has changed. */
-  isInterrupted = false;
-  /**
-   * Cancels whatever the attempt is waiting for. It is a plain callback because an AbortSignal for each queued pod
-   * would cost memory and time.
-   */
-  onInterrupt: (() => void) | undefined;
+  #target: EligiblePod;
+  #step: Step = { kind: 'queued' };
+  #next: Next;
+  #outcome: 'succeeded' | 'cancelled' | undefined;
+  #isInterrupted = false;
+  #onInterrupt: (() => void) | undefined;
+  #unconfirmedToken: WrappingToken | undefined;
+  #accessor: string | undefined;
+  readonly #times: StepTimes = { minted: undefined, pushed: undefined, answered: undefined };
+  #failedConnections: FailedConnections | undefined;
+  #busyAnswers = 0;
+  #failures = 0;
+  #problem: Symptom | undefined;
+  /** Identifies the last wait reason that was reported since this controller became the leader. */
+  #reportedKey: string | undefined;
 
   constructor(pod: KnownPod, target: EligiblePod, now: number) {
     this.pod = pod;
-    this.target = target;
     this.seenAt = now;
     this.hadNoCredential = !target.mayAlreadyHaveCredential;
-    this.mustProbe = target.mayAlreadyHaveCredential;
+    this.#target = target;
+    this.#next = { kind: this.hadNoCredential ? 'mint' : 'probe' };
+  }
+
+  /** The init container that gets the push. */
+  get target(): EligiblePod {
+    return this.#target;
+  }
+
+  /** Takes newer facts about the same start of the container, such as its ID. */
+  updateTarget(target: EligiblePod): void {
+    this.#target = target;
+    if (target.mayAlreadyHaveCredential) this.requireProbe();
+  }
+
+  get step(): Step {
+    return this.#step;
+  }
+
+  get next(): Next {
+    return this.#next;
+  }
+
+  /** Undefined while the delivery is in progress. */
+  get outcome(): 'succeeded' | 'cancelled' | undefined {
+    return this.#outcome;
+  }
+
+  /** Whether the current attempt should stop, because the delivery has ended or the leadership has changed. */
+  get isInterrupted(): boolean {
+    return this.#isInterrupted;
   }
 
   beginAttempt(): void {
-    this.isInterrupted = false;
-    this.step = { kind: 'queued' };
+    this.#isInterrupted = false;
+    this.#step = { kind: 'queued' };
+  }
+
+  /** A step `sent` comes only from `markSent` and `markAnswered`. */
+  enter(step: Exclude<Step, { kind: 'sent' }>): void {
+    this.#step = step;
+  }
+
+  /**
+   * Sets what cancels the attempt's current wait. It is a plain callback because an AbortSignal for each queued pod
+   * would cost memory and time.
+   */
+  onInterrupt(cancel: (() => void) | undefined): void {
+    this.#onInterrupt = cancel;
   }
 
   /** Resolves after `ms`, or as soon as the attempt is interrupted. */
   pause(clock: Clock, ms: number): Promise<void> {
     return new Promise((resolve) => {
-      if (this.isInterrupted) return resolve();
+      if (this.#isInterrupted) return resolve();
       const cancel = clock.callAt(clock.now() + ms, resolve);
-      this.onInterrupt = () => {
+      this.#onInterrupt = () => {
         cancel();
         resolve();
       };
@@ -149,21 +155,123 @@ export class Delivery {
   /** Returns a signal for one connection, which aborts when the attempt is interrupted. */
   newSignal(): AbortSignal {
     const connection = new AbortController();
-    this.onInterrupt = () => connection.abort();
-    if (this.isInterrupted) connection.abort();
+    this.#onInterrupt = () => connection.abort();
+    if (this.#isInterrupted) connection.abort();
     return connection.signal;
   }
 
+  get times(): Readonly<StepTimes> {
+    return this.#times;
+  }
+
   recordTime(step: keyof StepTimes, now: number): void {
-    this.times[step] = now - this.seenAt;
+    this.#times[step] = now - this.seenAt;
+  }
+
+  requireProbe(): void {
+    const next = this.#next;
+    this.#next = next.kind === 'push' ? { ...next, after: 'probe' } : { kind: 'probe' };
+  }
+
+  /** The init container has answered a probe. */
+  markListening(): void {
+    this.#next = { kind: 'mint' };
+    this.#failedConnections = undefined;
+  }
+
+  /** Keeps a new token, or the one that is kept already, for the next push. */
+  keepUnsent(token: WrappingToken): void {
+    if (this.#next.kind !== 'push') this.#next = { kind: 'push', token, after: this.#next.kind };
+  }
+
+  /** Returns the unsent token, if there is one. The delivery never pushes it again. */
+  takeUnsent(): WrappingToken | undefined {
+    const next = this.#next;
+    if (next.kind !== 'push') return undefined;
+    this.#next = { kind: next.after };
+    return next.token;
   }
 
   markSent(token: WrappingToken, now: number): void {
-    this.step = { kind: 'sent', token };
-    this.unsentToken = undefined;
-    this.accessor = token.accessor;
-    this.failedConnections = 0;
+    this.#step = { kind: 'sent', token };
+    this.takeUnsent();
+    this.#accessor = token.accessor;
+    this.#failedConnections = undefined;
     this.recordTime('pushed', now);
+  }
+
+  markAnswered(token: WrappingToken, answer: PositiveAnswer): void {
+    this.#step = { kind: 'sent', token, answer };
+  }
+
+  /** The accessor of the secret_id that the init container most likely uses. */
+  get accessor(): string | undefined {
+    return this.#accessor;
+  }
+
+  /** The last push has not given the pod a credential, so it has at most the one from before that push. */
+  restoreAccessor(previous: string | undefined): void {
+    this.#accessor = previous;
+  }
+
+  /** Whether a push was answered with `exchanged`, and the pod's status has neither confirmed nor contradicted that. */
+  get isUnconfirmed(): boolean {
+    return this.#unconfirmedToken !== undefined;
+  }
+
+  /** Returns the token that was unconfirmed until now. */
+  replaceUnconfirmed(token: WrappingToken | undefined): WrappingToken | undefined {
+    const previous = this.#unconfirmedToken;
+    this.#unconfirmedToken = token;
+    return previous;
+  }
+
+  get failedConnections(): FailedConnections | undefined {
+    return this.#failedConnections;
+  }
+
+  countFailedConnection(failure: ConnectionFailure, now: number): FailedConnections {
+    const { count = 0, since = now, stall } = this.#failedConnections ?? {};
+    const isStall = this.#target.connectsFrom && failure.timeout === 'tls-timeout';
+    this.#failedConnections = { count: count + 1, since, stall: isStall ? failure : stall };
+    return this.#failedConnections;
+  }
+
+  /** Returns the new count, for a backoff of its own, as `countFailure` does. */
+  countBusyAnswer(): number {
+    return ++this.#busyAnswers;
+  }
+
+  countFailure(symptom: Symptom): number {
+    this.pod.recordFailedPush(symptom);
+    return ++this.#failures;
+  }
+
+  /** The last problem with the pod itself. Unlike `step`, it is kept during the next attempt. */
+  get problem(): Symptom | undefined {
+    return this.#problem;
+  }
+
+  /** Returns whether the symptom differs from the last that was reported. Symptoms that read alike have the same `key`. */
+  recordReport(symptom: Symptom, key: string): boolean {
+    // The queue keeps track of the problems that hold up a queued pod.
+    if (this.#step.kind !== 'queued') this.#problem = symptom;
+    const isNews = this.#reportedKey !== key;
+    this.#reportedKey = key;
+    return isNews;
+  }
+
+  get hasReported(): boolean {
+    return this.#reportedKey !== undefined;
+  }
+
+  resetReports(): void {
+    this.#reportedKey = undefined;
+  }
+
+  /** Whether the init container can have ended at any point of an honest exchange, which is no sign of an interception. */
+  get wasKilledOrDeleted(): boolean {
+    return this.pod.isDeleted || ranOutOfMemory(this.#target.start, this.pod.facts);
   }
 
   /**
@@ -171,22 +279,22 @@ export class Delivery {
    * has given up.
    */
   interrupt(): void {
-    if (this.step.kind !== 'sent' && this.step.kind !== 'given-up') this.#endAttempt();
+    if (this.#step.kind !== 'sent' && this.#step.kind !== 'given-up') this.#endAttempt();
   }
 
   /**
    * Ends the delivery. If it succeeded while a push is still waiting for its answer, that push is allowed to finish.
    */
   finish(outcome: NonNullable<Delivery['outcome']>): void {
-    const awaitsAnswer = this.step.kind === 'sent' && this.#answer === undefined;
-    this.outcome ??= outcome;
+    const awaitsAnswer = this.#step.kind === 'sent' && this.#answer === undefined;
+    this.#outcome ??= outcome;
     if (outcome !== 'succeeded' || !awaitsAnswer) this.#endAttempt();
   }
 
   #endAttempt(): void {
-    this.isInterrupted = true;
-    this.onInterrupt?.();
-    this.onInterrupt = undefined;
+    this.#isInterrupted = true;
+    this.#onInterrupt?.();
+    this.#onInterrupt = undefined;
   }
 
   /**
@@ -199,13 +307,13 @@ export class Delivery {
     if (initState.kind !== 'running' || !initState.sidecarStarted) return facts;
     // The kubelet makes that mistake only after a restart, so it is trusted about the first start of a Job's sidecar
     // (`inheritsToken`). A delivery also knows nothing about any start other than its own.
-    if (initState.inheritsToken || !sameStart(this.target.start, initState.start)) return facts;
+    if (initState.inheritsToken || !sameStart(this.#target.start, initState.start)) return facts;
     // A healthy sidecar stops opening reverse connections, so it may never answer a probe. Its readiness has to do.
     // The same goes for one that has waited for a secret, and answered its push long before.
     const expectsAnswer =
       isLeading &&
-      this.step.kind !== 'given-up' &&
-      (!this.target.connectsFrom || this.step.kind === 'sent');
+      this.#step.kind !== 'given-up' &&
+      (!this.#target.connectsFrom || this.#step.kind === 'sent');
     const isStartDoubtful =
       this.#answer === undefined && (expectsAnswer || initState.isStartDoubtful);
     return { ...facts, initState: { ...initState, isStartDoubtful } };
@@ -217,27 +325,27 @@ export class Delivery {
    */
   get usesKnownToken(): boolean {
     const succeeded = successfulStart(this.pod.facts);
-    if (succeeded === undefined || !sameStart(succeeded, this.target.start)) return false;
-    return this.outcome === 'succeeded' && this.#answer !== undefined && this.#answer !== 'done';
+    if (succeeded === undefined || !sameStart(succeeded, this.#target.start)) return false;
+    return this.#outcome === 'succeeded' && this.#answer !== undefined && this.#answer !== 'done';
   }
 
   get #answer(): PositiveAnswer | undefined {
-    return this.step.kind === 'sent' ? this.step.answer : undefined;
+    return this.#step.kind === 'sent' ? this.#step.answer : undefined;
   }
 
   get address(): string {
-    return hostPort(this.target.ip, this.target.port);
+    return hostPort(this.#target.ip, this.#target.port);
   }
 
   get waitReason(): WaitReason {
-    const { step } = this;
+    const step = this.#step;
     if ('symptom' in step) return step.symptom.reason;
     if (step.kind === 'queued') return 'queued';
     return this.#answer === undefined ? 'in-progress' : 'confirmation';
   }
 
   get podAndRole(): PodAndRole {
-    return { pod: podRef(this.pod.facts), role: this.target.role };
+    return { pod: podRef(this.pod.facts), role: this.#target.role };
   }
 }
 

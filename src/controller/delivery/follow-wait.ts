@@ -1,8 +1,8 @@
 import { backoffDelay } from '../../shared/base/backoff.ts';
 import { pause } from '../../shared/base/clock.ts';
 import type { SharedDeliveryDeps } from './deliver.ts';
-import type { KnownPod } from './delivery.ts';
 import { type EligibilityOptions, type PushTarget, pushTargetOf } from './eligibility.ts';
+import type { KnownPod } from './known-pod.ts';
 
 /** A healthy pod has started before the first question. */
 const ASK_BACKOFF = { baseMs: 6_000, capMs: 15_000 };

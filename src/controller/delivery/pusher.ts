@@ -134,6 +134,7 @@ export function httpsPusher(
 
 function failureOf(error: unknown): ConnectionFailure {
   const { problem, detail } = failedConnection(error);
+  if (problem === 'refused') return { detail, isRefused: true };
   return { detail, ...(isTimeout(problem) && { timeout: problem }) };
 }
 

@@ -35,7 +35,7 @@ import { aPod, type PodBuilder } from './pods.ts';
 export const WEB = aPod();
 /** Part of every secret that is created here, so that one search finds a leak. */
 export const SECRET_MARK = 'hvs.SECRET';
-export const REFUSED = { kind: 'unreachable', detail: 'ECONNREFUSED' } as const;
+export const REFUSED = { kind: 'unreachable', detail: 'ECONNREFUSED', isRefused: true } as const;
 
 /** What the controller asks of Vault and of pods, and what each can answer. */
 interface Requests {
@@ -243,7 +243,7 @@ export class Rig {
 
   /** Nothing listens at the pod's address. */
   refuses(pod: PodBuilder): Promise<void> {
-    return this.ends('push', { kind: 'unsent', detail: 'ECONNREFUSED' }, pod);
+    return this.ends('push', { kind: 'unsent', detail: 'ECONNREFUSED', isRefused: true }, pod);
   }
 
   /** The pod takes the push, and the connection breaks. */

@@ -26,7 +26,7 @@ export class Backlog {
 
   add(delivery: Delivery): void {
     // Probes have a queue of their own, and go on while Vault is down.
-    if (delivery.mustProbe) return this.#start(delivery);
+    if (delivery.next.kind === 'probe') return this.#start(delivery);
     const key = laneOf(delivery);
     const lane = this.#lanes.get(key) ?? { queued: 0, unstarted: new Set() };
     this.#lanes.set(key, lane);

@@ -13,7 +13,7 @@ type Slot = 'minting' | 'connecting' | 'answering';
  * `mint` gets a wrapping token from Vault and pushes (sends) it to the pod. `push` sends a token that was minted
  * earlier. `probe` only checks the state of the init container, and sends no token.
  */
-type Task = 'mint' | 'push' | 'probe';
+type Task = Delivery['next']['kind'];
 
 /** A mint also reserves the slots for the push that follows it, so that no token uses up its TTL in a queue. */
 const SLOTS_FOR_TASK: Readonly<Record<Task, readonly Slot[]>> = {
@@ -97,10 +97,10 @@ export class WorkQueue {
         onMintProblem,
         resolve,
       };
-      delivery.onInterrupt = () => {
+      delivery.onInterrupt(() => {
         queue.remove(queued);
         resolve('interrupted');
-      };
+      });
       queue.add(queued);
       this.scheduleDispatch();
     });
@@ -147,7 +147,7 @@ export class WorkQueue {
       // Pushes go first, because their tokens are already using up their TTL.
       const next = this.#take(this.#pushesAndProbes, 'push') ?? this.#take(this.mints, 'mint');
       if (next === undefined) break;
-      next.delivery.onInterrupt = undefined;
+      next.delivery.onInterrupt(undefined);
       next.resolve(this.#grantTurn(next));
     }
     const free = this.mints.isPaused() ? 0 : MAX_CONCURRENT_CLEANUPS - this.#runningCleanups;

@@ -120,8 +120,8 @@ export type WaitingPod = {
    * of the container, it is when the controller saw that the pod needs a credential.
    */
   readonly sinceMs: number;
-  /** What the init container has last told the leader about its wait, if that is the newest warning. */
-  readonly told?: Failure | undefined;
+  /** Why the running init container still waits, by its last answer, if that is the newest warning. */
+  readonly waitFailure?: Failure | undefined;
 } & (
   | {
       readonly kind: 'waiting';

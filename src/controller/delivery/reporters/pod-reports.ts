@@ -2,13 +2,13 @@ import type { Remedy } from '../../../shared/base/advice.ts';
 import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { inSentences } from '../../../shared/base/explanation.ts';
 import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
-import { ranOutOfMemory } from '../../../shared/kube/init-facts.ts';
 import type { ConnectionFailure } from '../../../shared/wire/problems/starting/delays.ts';
 import type { Symptom } from '../../../shared/wire/problems/starting-pods.ts';
 import { explain } from '../../../shared/wire/problems/starting-pods.ts';
 import type { Failure } from '../../../shared/wire/termination.ts';
-import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
+import { type Delivery, type LeadershipGuard, podRef } from '../delivery.ts';
 import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
+import type { KnownPod } from '../known-pod.ts';
 import { type PolicyStates, withCause } from '../missing-container.ts';
 import type { ProblemReport } from './delivery-report.ts';
 import { type DeliveryReport, symptomIn } from './delivery-report.ts';
@@ -71,7 +71,7 @@ export class PodReports {
   /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
   takeOver(pods: ReadonlyMap<string, KnownPod>): void {
     this.#leadingSince = this.#clock.now();
-    for (const pod of pods.values()) [pod.warning, pod.obsolete] = [undefined, undefined];
+    for (const pod of pods.values()) pod.resetWarnings();
     this.#clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
   }
 
@@ -103,13 +103,13 @@ export class PodReports {
   obsolete(pod: KnownPod, why: Ineligible | undefined): void {
     const earlier = pod.obsolete;
     if (why === undefined) {
-      [pod.warning, pod.obsolete] = [undefined, undefined];
+      pod.resetWarnings();
       return this.ineligible(pod);
     }
     const healing = this.#deps.healingRemedy?.(pod.facts.uid);
     if (earlier && String(healing) === String(earlier.healing)) return this.repeatIfDue(pod);
-    pod.obsolete = { ...why, healing };
-    if (this.#confirmLead()) this.#warn(pod, { ...pod.obsolete, pod: podRef(pod.facts) });
+    pod.markObsolete({ ...why, healing });
+    if (this.#confirmLead()) this.#warn(pod, { ...why, healing, pod: podRef(pod.facts) });
   }
 
   /** Keeps the warning about a pod without our init container true, while policies are installed and removed. */
@@ -128,7 +128,7 @@ export class PodReports {
       const isNews = found.cause !== current.cause || String(healing) !== String(current.healing);
       if (isFirst || (isNews && found.cause !== 'unknown')) {
         current = { ...found, healing };
-        pod.ineligible = current;
+        pod.markIneligible(current);
         this.#warn(pod, { ...current, pod: podRef(pod.facts) }, !isFirst);
       }
       this.repeatIfDue(pod);
@@ -145,14 +145,11 @@ export class PodReports {
     if (symptom.reason === 'not-listening') {
       if (!isSilentTooLong(delivery, symptom, this.#clock.now())) return;
       // A container that has its credential and then stops listening has exited, and the kubelet has yet to report that.
-      if (delivery.unconfirmedToken !== undefined) return;
+      if (delivery.isUnconfirmed) return;
     }
-    // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
-    if (delivery.step.kind !== 'queued') delivery.problem = symptom;
     const timeout = 'timeout' in symptom ? symptom.timeout : undefined;
     const key = [symptom.reason, timeout, explain(symptom).remedy].join();
-    if (delivery.reportedReason === key) return;
-    delivery.reportedReason = key;
+    if (!delivery.recordReport(symptom, key)) return;
     this.#warn(delivery.pod, { kind: 'waiting', ...delivery.podAndRole, symptom });
   }
 
@@ -178,7 +175,7 @@ export class PodReports {
   #warn(pod: KnownPod, report: ProblemReport, isUpdate = false): void {
     const isObsolescence = report.kind === 'ineligible' && report.reason === pod.obsolete?.reason;
     if (pod.obsolete && !isObsolescence) return;
-    pod.warning = { report, at: this.#clock.now() };
+    pod.recordWarning(report, this.#clock.now());
     this.#report(isUpdate && report.kind === 'ineligible' ? { ...report, isUpdate } : report);
   }
 
@@ -192,23 +189,20 @@ export class PodReports {
     if (!this.#confirmLead() || failure === undefined) return;
     // The status keeps the last failure after a later run has succeeded.
     if (initState.kind === 'running' && initState.sidecarStarted) return;
-    if (pod.reportedFailure?.containerId === failure.containerId) return;
-    pod.reportedFailure = failure;
     // A timeout is only the result of the problem that the pod was last warned of, and would hide that warning.
     const isReported =
       hasAnswered ||
       pod.obsolete !== undefined ||
       (failure.reason === 'no-credential' && pod.warning !== undefined);
-    if (!isReported) pod.warning = undefined;
+    if (!pod.recordFailure(failure, !isReported)) return;
     this.#report({ kind: 'init-failed', pod: podRef(pod.facts), failure, isReported });
   }
 
   /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */
   notFinished(delivery: Delivery, exitCode?: number): void {
-    const { pod, target, step, podAndRole, unconfirmedToken } = delivery;
+    const { pod, target, step, podAndRole, isUnconfirmed } = delivery;
     // A standby reports only the containers to which it has pushed. The leader reports the others.
-    const hasPushed =
-      step.kind === 'sent' || step.kind === 'connecting' || unconfirmedToken !== undefined;
+    const hasPushed = step.kind === 'sent' || step.kind === 'connecting' || isUnconfirmed;
     if (!this.#confirmLead() && !hasPushed) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
@@ -220,9 +214,7 @@ export class PodReports {
     // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
     // its termination message, which only the real container can write.
     if (isExplained && failure.reason === 'bad-settings' && pod.facts.variables) return;
-    // A container can run out of memory at any time, also right after a true answer.
-    if (ranOutOfMemory(target.start, pod.facts)) return;
-    this.answerContradicted(delivery);
+    if (!delivery.wasKilledOrDeleted) this.answerContradicted(delivery);
   }
 
   /**
@@ -230,9 +222,9 @@ export class PodReports {
    * someone else may have intercepted that push and sent the answer.
    */
   answerContradicted(delivery: Delivery): void {
-    const { unconfirmedToken: token, podAndRole } = delivery;
+    const token = delivery.replaceUnconfirmed(undefined);
     if (token === undefined) return;
-    delivery.unconfirmedToken = undefined;
+    const { podAndRole } = delivery;
     const certainty = 'delivered-but-not-seen-to-finish';
     this.#report({ kind: 'interception', certainty, ...podAndRole, accessor: token.accessor });
   }
@@ -257,14 +249,13 @@ export class PodReports {
    * writes the Event, and a warning would then remain the pod's last Event.
    */
   #servedByAnother(delivery: Delivery, report: ServedReport, now: number): void {
-    const { seenAt, reportedReason, hadNoCredential } = delivery;
-    const hasWarned = reportedReason !== undefined;
-    if (!hadNoCredential && !hasWarned) return;
+    const { seenAt, hasReported, hadNoCredential } = delivery;
+    if (!hadNoCredential && !hasReported) return;
     const isLeading = this.#confirmLead();
     // The init container had no credential when the delivery began. If this controller has led ever since, no other one
     // can have pushed, so the container has succeeded without any push.
     if (hadNoCredential && isLeading && seenAt > this.#leadingSince + MAX_TAKEOVER_MS) return;
-    if (isLeading || hasWarned) return this.#report(report);
+    if (isLeading || hasReported) return this.#report(report);
     // Estimate when the leader will have written this Event, given that it writes its queued Events one by one.
     const served = this.#servedByLeader;
     const nextWriteAt = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;
@@ -277,15 +268,14 @@ export class PodReports {
 }
 
 function isSilentTooLong(
-  { pod, target, hadNoCredential, failedConnections, failingSince }: Delivery,
-  { detail }: ConnectionFailure,
+  { pod, target, hadNoCredential, failedConnections }: Delivery,
+  { isRefused }: ConnectionFailure,
   now: number,
 ): boolean {
-  const silentMs = now - failingSince;
-  const isDoubtful = target.connectsFrom && (!hadNoCredential || detail.includes('ECONNREFUSED'));
+  const { count = 0, since = now } = failedConnections ?? {};
+  const silentMs = now - since;
+  const isDoubtful = target.connectsFrom && (!hadNoCredential || isRefused);
   if (isDoubtful || pod.facts.failure?.reason === 'bad-settings')
     return silentMs >= DOUBTFUL_MS_BEFORE_REPORT;
-  return (
-    failedConnections >= FAILED_CONNECTIONS_BEFORE_REPORT || silentMs >= FAILING_MS_BEFORE_REPORT
-  );
+  return count >= FAILED_CONNECTIONS_BEFORE_REPORT || silentMs >= FAILING_MS_BEFORE_REPORT;
 }

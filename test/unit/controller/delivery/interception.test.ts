@@ -47,6 +47,19 @@ test('S23 after an unknown outcome a token that is gone is a possible intercepti
   assert.deepEqual(alarms(rig), ['possible']);
 });
 
+test('a pod that is deleted during its push is no possible interception', async () => {
+  const terminating = (rig: Rig) => rig.sees(WEB.deleting());
+  const gone = (rig: Rig) => rig.watchSays({ kind: 'gone', uid: WEB.uid });
+  for (const deletes of [terminating, gone]) {
+    const rig = await minted();
+    await rig.resets(WEB);
+    await deletes(rig);
+    await rig.ends('isGone', true);
+    await rig.advance(10_000);
+    assert.deepEqual(alarms(rig), []);
+  }
+});
+
 test('a container that runs out of memory before or after its answer is reported only for that', async () => {
   const silent = await minted();
   await silent.resets(WEB);

@@ -42,7 +42,14 @@ test('S13 a container that does not listen is reported once, after about five se
   await refusedPauses(rig, 5);
   assert.deepEqual(
     rig.reports('waiting').map(({ symptom }) => symptom),
-    [{ reason: 'not-listening', address: '10.0.0.1:50000', detail: 'ECONNREFUSED' }],
+    [
+      {
+        reason: 'not-listening',
+        address: '10.0.0.1:50000',
+        detail: 'ECONNREFUSED',
+        isRefused: true,
+      },
+    ],
   );
 });
 

@@ -7,7 +7,7 @@ import { answered, leading, type Rig, replied, WEB } from '../../../support/deli
 import { aPod } from '../../../support/kube/pods.ts';
 import { messageFor } from '../../../support/messages.ts';
 
-const REFUSED: ProbeOutcome = { kind: 'unreachable', detail: 'ECONNREFUSED' };
+const REFUSED: ProbeOutcome = { kind: 'unreachable', detail: 'ECONNREFUSED', isRefused: true };
 
 function warnings(rig: Rig): string[] {
   return rig.reported

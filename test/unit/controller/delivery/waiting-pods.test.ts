@@ -161,7 +161,9 @@ test('a container that refuses connections for 25 s is not taken for a NetworkPo
   const namespaceRoles = { mount: 'pods', namespaces, ownNamespace: 'home', reversePort: 1 };
   const rig = await leading([], {
     namespaceRoles,
-    onCall: { push: (call) => call.end({ kind: 'unsent', detail: 'ECONNREFUSED' }) },
+    onCall: {
+      push: (call) => call.end({ kind: 'unsent', detail: 'ECONNREFUSED', isRefused: true }),
+    },
   });
   await sees(rig, {
     approle: WEB.facts().namespace,

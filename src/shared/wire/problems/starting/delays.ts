@@ -16,6 +16,8 @@ export interface ConnectionFailure {
   /** Already sanitised, like every `detail` here. */
   readonly detail: string;
   readonly timeout?: Timeout | undefined;
+  /** Nothing listens on the port. */
+  readonly isRefused?: true;
 }
 
 export interface VaultDetails {
