@@ -53,6 +53,8 @@ const DETAILS: Readonly<Record<IneligibleReason, string>> = {
   'agent-not-injected': '',
   'init-container-absent': 'install',
   'init-container-not-running': 'install',
+  'init-container-start-error':
+    'failed to generate apparmor spec opts: apparmor profile not found shop',
   'init-image-unavailable': 'registry.example/team/kubernetes-vault-init:1.1.0',
   'init-image-broken': 'registry.example/team/kubernetes-vault-init:1.1.0',
   'init-container-obsolete':
@@ -168,7 +170,8 @@ export const STARTING_PODS: readonly Section[] = [
           symptom: symptom as Symptom,
         }),
       ),
-      ...eventOf('ended', { kind: 'not-finished', pod, role, exitCode: 137 }),
+      ...eventOf('ended', { kind: 'not-finished', pod, role, exitCode: 1 }),
+      ...eventOf('killed', { kind: 'not-finished', pod, role, exitCode: 137 }),
       ...keysOf(INTERCEPTIONS).flatMap((certainty) =>
         eventOf(certainty, { kind: 'interception', certainty, ...known }),
       ),

@@ -1,5 +1,6 @@
 import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
 import { checkWatch } from '../../controller/election/fitness/watch-check.ts';
+import { WorkingImages } from '../../controller/pods/working-images.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import {
   createPodsApi,
@@ -40,11 +41,14 @@ export function watchPods(
       { pod, error },
       'cannot read this pod, so it is not served: please report this bug',
     );
+  const images = new WorkingImages();
   const follower = followPods({
     pods: { ...pods, onUnreadable },
     clock,
     random,
-    sink,
+    sink(event) {
+      for (const corrected of images.correct(event)) sink(corrected);
+    },
     onPosition: (version, isChange) => progress.advanced(version, isChange),
     report(report) {
       progress.take(report);

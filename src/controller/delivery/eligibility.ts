@@ -123,7 +123,7 @@ export function checkEligibility(facts: PodFacts, options: EligibilityOptions): 
   }
   if (initState.kind === 'absent') return ineligible('init-container-absent', initContainer);
   if (initState.kind !== 'running')
-    return whyImageIsUnusable(facts) ?? ineligible('init-container-not-running', initContainer);
+    return whyCannotStart(facts) ?? ineligible('init-container-not-running', initContainer);
   if (approle === undefined) {
     if (facts.sidecarNotNative) return ineligible('sidecar-not-native', initContainer);
     return ineligible('own-login', facts.vaultRole);
@@ -167,8 +167,11 @@ export function ineligibleWithoutContainer(
 }
 
 /** An image that the pod's own manifest names is the app's to correct, like any other of its images. */
-export function whyImageIsUnusable({ ourContainer }: PodFacts): Ineligible | undefined {
-  if (!ourContainer?.isInjected || !ourContainer.imageFault) return undefined;
+export function whyCannotStart({ ourContainer }: PodFacts): Ineligible | undefined {
+  if (!ourContainer?.isInjected || !ourContainer.imageFault) {
+    const { startError } = ourContainer ?? {};
+    return startError ? ineligible('init-container-start-error', startError) : undefined;
+  }
   const isMissing = ourContainer.imageFault === 'pull';
   return ineligible(isMissing ? 'init-image-unavailable' : 'init-image-broken', ourContainer.image);
 }

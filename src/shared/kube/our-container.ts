@@ -26,8 +26,14 @@ export interface OurContainer {
   readonly isInjected: boolean;
   /** Nothing that comes after the container has ever run. */
   readonly blocksApp: boolean;
-  /** The image can't be pulled, or it doesn't run: the kubelet can't start it, or it exits without a report. */
-  readonly imageFault: 'pull' | 'run' | undefined;
+  /**
+   * - `pull`: the image can't be pulled.
+   * - `unfit`: it would run as root, or it is for another CPU architecture. That it works in other pods changes nothing.
+   * - `run`: its program is not found, or exits without a report. `WorkingImages` can show that it is not to blame.
+   */
+  readonly imageFault: 'pull' | 'unfit' | 'run' | undefined;
+  /** The kubelet's message, sanitised, if it can't create or start the container. */
+  readonly startError?: string;
 }
 
 const INJECTED_NAME = 'kubernetes-vault';
@@ -43,12 +49,18 @@ const PULL_ERRORS: readonly unknown[] = [
   'RegistryUnavailable',
   'SignatureValidationFailed',
 ];
-/** From `pkg/kubelet/kuberuntime`. The first is also for an image that would run as root. */
+/** From `pkg/kubelet/kuberuntime`. Most causes are the pod's or the node's, such as a missing AppArmor profile. */
 const START_ERRORS: readonly unknown[] = [
   'CreateContainerConfigError',
   'CreateContainerError',
   'RunContainerError',
 ];
+/** The words of the kubelet, containerd, runc and crun for the start errors that an image can cause. */
+const UNFIT_IMAGE =
+  /image will run as root|image has non-numeric user|exec format error|no match for platform/;
+const NO_PROGRAM =
+  /container process.{0,50}exec: |executable file `[^`]{0,200}` not found|no command specified|unable to find user|no users found/;
+const MAX_QUOTED_LENGTH = 200;
 
 export function decodeOurContainer({
   metadata = {},
@@ -61,19 +73,13 @@ export function decodeOurContainer({
   if (!container?.image) return undefined;
   const own = findByName(name, status.initContainerStatuses);
   const hasAppRun = statusesAfter(container.name, spec, status).some(hasRun);
-  // A sidecar that has started its app exits without a report when it needs a new token.
-  const doesNotRun = !hasAppRun && failsToRun(own);
   return {
     image: settingIn(container.image) ?? '',
     address: AGENT_ADDRESS in annotations ? undefined : variable(container, 'VAULT_ADDR'),
     createdAt: time(metadata.creationTimestamp) ?? 0,
     isInjected: name === INJECTED_NAME && !isDeclared(metadata),
     blocksApp: status.phase === 'Pending' && !hasAppRun,
-    imageFault: PULL_ERRORS.includes(own?.state?.waiting?.reason)
-      ? 'pull'
-      : doesNotRun
-        ? 'run'
-        : undefined,
+    ...faultOf(own ?? {}, hasAppRun),
   };
 }
 
@@ -97,11 +103,35 @@ function statusesAfter(name: string, spec: PodSpec, status: PodStatus): Containe
   return [...ofInit, ...(status.containerStatuses ?? [])];
 }
 
-function failsToRun(status: ContainerStatus | undefined): boolean {
-  const { state, lastState } = status ?? {};
-  const end = state?.waiting ? lastState?.terminated : state?.terminated;
-  if (START_ERRORS.includes(state?.waiting?.reason) || end?.reason === 'StartError') return true;
-  if (end?.reason !== 'Error' || parseFailure(end.message ?? '')) return false;
-  // A signal comes from outside, and runc exits with 255 if it can't execute the program.
-  return end.exitCode < 128 || end.exitCode === 255;
+function faultOf(
+  { state, lastState }: Partial<ContainerStatus>,
+  hasAppRun: boolean,
+): Pick<OurContainer, 'imageFault' | 'startError'> {
+  const { waiting } = state ?? {};
+  if (PULL_ERRORS.includes(waiting?.reason)) {
+    const isNodeFull = waiting?.message?.includes('no space left on device');
+    return isNodeFull ? startFault(waiting ?? {}) : { imageFault: 'pull' };
+  }
+  // A sidecar that has started its app exits without a report when it needs a new token.
+  if (hasAppRun) return { imageFault: undefined };
+  if (waiting && START_ERRORS.includes(waiting.reason)) return startFault(waiting);
+  const end = waiting ? lastState?.terminated : state?.terminated;
+  if (end?.reason === 'StartError') return startFault(end);
+  if (end?.reason !== 'Error' || parseFailure(end.message ?? '')) return { imageFault: undefined };
+  // runc exits with 255 if the CPU can't execute the program. A signal comes from outside.
+  if (end.exitCode === 255) return { imageFault: 'unfit' };
+  return { imageFault: end.exitCode < 128 ? 'run' : undefined };
+}
+
+function startFault(error: { readonly reason?: string; readonly message?: string }) {
+  const message = (error.message || (error.reason ?? '')).replace(/\s+/g, ' ').trim();
+  const imageFault = UNFIT_IMAGE.test(message)
+    ? 'unfit'
+    : NO_PROGRAM.test(message)
+      ? 'run'
+      : undefined;
+  // Each layer of the runtime puts its words in front, so the cause comes last.
+  const tail =
+    message.length > MAX_QUOTED_LENGTH ? `…${message.slice(1 - MAX_QUOTED_LENGTH)}` : message;
+  return { imageFault, startError: sanitize(tail) } as const;
 }

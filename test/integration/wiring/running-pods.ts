@@ -15,7 +15,7 @@ import { serveHttp } from '../../embedded/http-server.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { idle } from '../../support/installation/image.ts';
 import { EXCHANGED } from '../../support/installation/receiver.ts';
-import { CANNOT_PULL, injectedPod } from '../../support/kube/injected-pod.ts';
+import { CANNOT_PULL, exited, injectedPod } from '../../support/kube/injected-pod.ts';
 import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
 import { aWriter, inWriter } from '../../support/kube/writers.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
@@ -124,6 +124,22 @@ test('a pod with an image that the policy no longer adds is reported and replace
   await untilEvent('web-1', 'VaultSecretFailed', /now sets init:corrected/);
   await untilEvent('web', 'VaultPodReplaced');
   assert.equal(await leader.metric('obsolete_pods_replaced_total'), 1);
+});
+
+test('an image is no longer blamed for a crash once it works in another pod', async () => {
+  await using leader = await localLeader(home);
+  const deployWith = (name: string, init: object) => {
+    const { metadata, spec, status } = injectedPod(init);
+    return deploy(POD, 'False', name, (pod) => {
+      Object.assign(pod, { spec: { ...pod.spec, ...spec }, status });
+      pod.metadata.annotations = metadata?.annotations;
+    });
+  };
+  const isBlamed = async () => JSON.stringify(await leader.status()).includes('init-image-broken');
+  await deployWith('web', exited(1));
+  await advanceUntil('the image is blamed', isBlamed);
+  await deployWith('api', exited(0));
+  await advanceUntil('the image is not blamed', async () => !(await isBlamed()));
 });
 
 test('by default, there is no healing, no rollout and no care for tokens', async () => {

@@ -24,7 +24,20 @@ import { adviceFor, messageFor } from '../../../support/messages.ts';
 const NEW_IMAGE = { ...INJECTED, image: 'registry.test/init:2' };
 const NEW_ADDRESS = { ...INJECTED, address: 'https://bao.test' };
 const LATER = CREATED_AT + 90_000;
-const RUNS_AS_ROOT = { state: { waiting: { reason: 'CreateContainerConfigError' } } };
+const cannotCreate = (message: string, reason = 'CreateContainerError') => ({
+  state: { waiting: { reason, message } },
+});
+const RUNS_AS_ROOT = cannotCreate(
+  'container has runAsNonRoot and image will run as root (pod: "web-1")',
+  'CreateContainerConfigError',
+);
+const RUNC =
+  'failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init:';
+const NO_PROGRAM = exited(
+  128,
+  `${RUNC} exec: "/usr/bin/node": stat /usr/bin/node: no such file or directory`,
+  'StartError',
+);
 const NO_VAULT = exited(1, 'vault-unavailable: no answer');
 
 const policyWith = (injection: Injection | undefined) => ({
@@ -53,7 +66,7 @@ test('which pods are obsolete after a change of the image, and of the address', 
     "can't pull": [injectedFacts(CANNOT_PULL), true, true],
     'has the wrong architecture': [injectedFacts(crashLoop), true, true],
     'would run as root': [injectedFacts(RUNS_AS_ROOT), true, true],
-    'has no such program': [injectedFacts(exited(128, '', 'StartError')), true, true],
+    'has no such program': [injectedFacts(NO_PROGRAM), true, true],
     'exits without a report': [injectedFacts(exited(1)), true, true],
     'was killed': [injectedFacts(exited(137, '', 'OOMKilled')), false, true],
     'has reported a failure': [injectedFacts(NO_VAULT), false, true],
@@ -119,6 +132,41 @@ test("an image that the policy has added is the platform team's problem, and the
   const own = await aLeaderWith(injectedFacts(CANNOT_PULL, { metadata: DECLARED }));
   assert.deepEqual([own.events(), own.blame()], [[], 'init-container-not-running app']);
 });
+
+for (const [cause, status] of [
+  [
+    'apparmor profile not found shop',
+    cannotCreate('failed to generate apparmor spec opts: apparmor profile not found shop'),
+  ],
+  ['context deadline exceeded', cannotCreate('context deadline exceeded')],
+  [
+    'not found in $PATH',
+    cannotCreate(
+      'get apparmor_parser version: exec: "apparmor_parser": executable file not found in $PATH',
+    ),
+  ],
+  [
+    'no space left on device',
+    exited(
+      128,
+      `${RUNC} mkdir /run/containerd/${'0'.repeat(64)}: no space left on device`,
+      'StartError',
+    ),
+  ],
+  [
+    'write: no space left on device',
+    cannotCreate('write: no space left on device', 'ErrImagePull'),
+  ],
+] as const) {
+  test(`a start error that ends in "${cause}" is quoted, and the image is not blamed`, async () => {
+    const facts = injectedFacts(status);
+    const { events, blame } = await aLeaderWith(facts);
+    assert.equal(facts.ourContainer?.imageFault, undefined);
+    assert.ok(events().join().includes(`${cause}”`));
+    assert.equal(blame(), 'init-container-start-error app');
+    assert.equal(await obsolescence(facts, NEW_IMAGE), undefined);
+  });
+}
 
 test('an obsolete pod is still served, and its warning follows healing, is repeated, and hides the others', async () => {
   let healing: string | undefined;

@@ -34,6 +34,9 @@ export interface RoleDetails {
   readonly wasAccepted?: true;
 }
 
+/** A kill for memory has its own reason, so this usually means that a sidecar has hung, and its log says nothing. */
+const EXIT_BY_SIGKILL = 137;
+
 type AtAddress = { readonly address: string };
 
 /**
@@ -125,7 +128,10 @@ export const DELAYS = {
         }
       : {
           message: `the init container ended with exit code ${exitCode}`,
-          remedy: forApp`check the init container's log`,
+          remedy:
+            exitCode === EXIT_BY_SIGKILL
+              ? forApp`see the pod's other Events for why it was killed; if it has failed its liveness probe, the kubelet restarts it, and if that recurs, check its CPU limit (docs/explanation/tokens.md#when-the-sidecar-hangs)`
+              : forApp`check the init container's log`,
         },
   ),
   // The init container keeps running as a sidecar would, but the pod's status does not show a started sidecar.

@@ -7,6 +7,7 @@ import {
   forVaultAdmin,
   type Remedy,
 } from '../../../base/advice.ts';
+import { quoted } from '../../../base/explanation.ts';
 import { ANNOTATION } from '../../annotations.ts';
 import { setUpAgain } from '../../setup-remedy.ts';
 import type { MissingCause } from './missing-container.ts';
@@ -87,6 +88,13 @@ export const REFUSALS = {
     refusal((value) => [
       `the init container "${value}" is not running`,
       forApp`check the init containers before it, its image, and its last exit`,
+    ]),
+  ),
+  'init-container-start-error': stuck(
+    'app',
+    refusal((value) => [
+      `the kubelet cannot start the init container: ${quoted(value)}`,
+      forApp`if that names a setting of the pod, such as an AppArmor or seccomp profile, correct it; otherwise, if the error persists, have your platform team check the node`,
     ]),
   ),
   'init-image-unavailable': stuck(
