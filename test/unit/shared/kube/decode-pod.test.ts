@@ -135,7 +135,7 @@ test('the reason of a failed init container is read, also while it waits for its
   const ended = (message: string, exitCode = 1) => ({
     terminated: { containerID: 'c1', exitCode, message },
   });
-  const failure = { containerId: 'c1', reason: 'secret-denied', message: 'the\\x0apolicy' };
+  const failure = { containerId: 'c1', reason: 'secret-denied', text: 'the\\x0apolicy' };
   assert.deepEqual(said({ state: ended('secret-denied: the\npolicy') }), failure);
   const waiting = { state: { waiting: {} }, lastState: ended('secret-denied: the\npolicy') };
   assert.deepEqual(said(waiting), failure);
