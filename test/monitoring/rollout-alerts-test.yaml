@@ -40,7 +40,7 @@ tests:
               summary: A rollout for secret/shop/db has left statefulset/db in shop without a ready pod
               description: >-
                 The StatefulSet has a new template, but keeps its failed pod. If that pod is still not ready, run `kubectl delete pod db-0 -n shop`.
-      - eval_time: 9m
+      - eval_time: 10m30s
         alertname: KubernetesVaultRolloutOutage
         exp_alerts:
           - exp_labels: { severity: critical, cluster: us, app_namespace: shop, workload: statefulset/db }

@@ -23,6 +23,8 @@ interface Episode {
   readonly instance?: string;
   /** The minutes in which this controller is scraped. By default, all. */
   readonly scraped?: readonly [from: number, until: number];
+  /** The controller is scraped only once a minute, beginning with `scraped`. */
+  readonly isScrapedRarely?: true;
   readonly team?: string;
   readonly hasOtherCause?: boolean;
 }
@@ -57,7 +59,12 @@ function valuesOf(course: Course, episode: Episode, minutes: number): string {
     const value = 'step' in course ? count : course[hasProblem ? 0 : 1];
     return first <= minute && minute < last ? value : undefined;
   });
-  return values.map((one, at) => one ?? (values[at - 1] === undefined ? '_' : 'stale')).join(' ');
+  const step = episode.isScrapedRarely ? 2 : 1;
+  const sampleOf = (value: number | undefined, at: number) => {
+    if ((at - 2 * first) % step !== 0) return '_';
+    return value ?? (values[at - step] === undefined ? '_' : 'stale');
+  };
+  return values.map(sampleOf).join(' ');
 }
 
 /** The series `problem` tells the queries when the problem exists. */
@@ -216,6 +223,29 @@ test('a change of leader neither restarts the wait nor ends the alert', () =>
     ALERT_CAUSES.filter(({ ofLeader }) => ofLeader).map((cause) =>
       throughChange(cause, 0.5, { instance: 'b' }),
     ),
+  ));
+
+test('with one scrape a minute, a change of leader does not end the alert', () =>
+  verify(
+    ALERT_CAUSES.filter(({ ofLeader }) => ofLeader).map((cause) => {
+      const lastScrape = START + cause.minutes + 3;
+      // The old leader may last for a minute after its last scrape, and the new one may lead for a minute before its first.
+      const gaps = scrapes(1.5, 2.5);
+      const episodes = gaps.flatMap((gap): Episode[] => {
+        const problem = {
+          cluster: String(gap),
+          from: START,
+          until: 99,
+          isScrapedRarely: true,
+        } as const;
+        return [
+          { ...problem, scraped: [0, lastScrape + 0.5] },
+          { ...problem, scraped: [lastScrape + gap, 99], instance: 'b' },
+        ];
+      });
+      const seen = { [FIRING]: gaps.map(String), [ENDS]: [] };
+      return { cause, minutes: lastScrape + 5, episodes, seen };
+    }),
   ));
 
 const WITH_CAUSES = ALERT_CAUSES.filter(({ causes }) => causes);

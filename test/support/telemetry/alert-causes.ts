@@ -30,7 +30,7 @@ function ofLeader(
   series: string,
   more: Partial<AlertCause> = {},
 ): AlertCause {
-  return { alert, minutes, lingers: 1.5, series: { [series]: [1] }, ofLeader: true, ...more };
+  return { alert, minutes, lingers: 3, series: { [series]: [1] }, ofLeader: true, ...more };
 }
 
 function withReason(alert: string, minutes: number, metric: string, labels = ''): AlertCause {
@@ -106,7 +106,6 @@ export const ALERT_CAUSES: readonly AlertCause[] = [
   ofLeader('RateLimited', 15, 'vault_rate_limited{}'),
   ofLeader('PodsWaiting', 0, '', { series: { 'oldest_wait_seconds{reason="a"}': [61, 0] } }),
   ofLeader('ChecksOverdue', 10, '', {
-    lingers: 3,
     series: {
       'oldest_check_age_seconds{kind="leases"}': [600, 1],
       'oldest_check_overdue{kind="leases"}': [1, 0],
@@ -118,9 +117,7 @@ export const ALERT_CAUSES: readonly AlertCause[] = [
     `rollout_outages{${WEB},reason="wrong-value",command="vault kv rollback -version=1 a/b"}`,
     { causes: ['reason="wrong-value"', 'reason="pod-unready"'] },
   ),
-  ofLeader('RolloutHeld', 5, `rollout_held_workloads{${WEB},command="kubectl rollout restart"}`, {
-    lingers: 3,
-  }),
+  ofLeader('RolloutHeld', 5, `rollout_held_workloads{${WEB},command="kubectl rollout restart"}`),
   ofLeader(
     'SecretsExpiring',
     2,
@@ -128,10 +125,9 @@ export const ALERT_CAUSES: readonly AlertCause[] = [
     { causes: ['secret="expiring",reason="last-pod"', 'secret="expired",reason="budget"'] },
   ),
   ofLeader('WorkloadsOutdated', 15, 'rollout_workloads{state="stuck"}', {
-    lingers: 3,
     causes: ['state="stuck"', 'state="outdated"'],
   }),
-  { ...withReason('AppWorkloadsOutdated', 15, 'app_outdated_workloads', TEAM), lingers: 3 },
+  withReason('AppWorkloadsOutdated', 15, 'app_outdated_workloads', TEAM),
   withReason('PodsStuck', 3, 'pods_stuck', `fixed_by="app",${TEAM}`),
   withReason('AppSecretsStale', 3, 'app_stale_secrets', TEAM),
   withReason('PodTokensAtRisk', 2, 'pod_tokens_at_risk'),
