@@ -41,7 +41,8 @@ export function writeFiles(
     .filter(({ name }) => settings.subPathCopy && name !== ENV_VOLUME)
     .map((volume) => ({ ...volume, root: join(volume.root, COPY_FOLDER) }));
   for (const copy of copies) modifyFile(copy.root, makeCopyFolder);
-  return [...copies, ...volumes]
+  // The apps mount the copies, so those come last. Otherwise, a write that fails could give them a value unannounced.
+  return [...volumes, ...copies]
     .map((set) => replaceFiles(set.root, set.files, mode, log, { mountPoints: set.mountPoints }))
     .includes(true);
 }
