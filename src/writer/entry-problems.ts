@@ -23,6 +23,7 @@ import type { Expiry, Note } from './note.ts';
 const ENTRY_REASONS: Readonly<Partial<Record<ProblemReason, ProblemReason>>> = {
   missing: 'entry-missing',
   unusable: 'entry-unusable',
+  'over-limit': 'entry-unusable',
 };
 /** A single edit is only repaired. A second one within this many refreshes is reported, until as many have passed. */
 const CONTEST_REFRESHES = 3;

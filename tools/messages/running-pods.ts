@@ -5,7 +5,7 @@ import {
   type Replacement,
 } from '../../src/controller/freshness/problems.ts';
 import type { HeldSecrets } from '../../src/controller/pods/held-secrets.ts';
-import { type EntryDetails } from '../../src/shared/wire/entry-problem.ts';
+import type { EntryDetails } from '../../src/shared/wire/entry-problem.ts';
 import type { Expiry } from '../../src/shared/wire/expiry.ts';
 import type { ProblemReason } from '../../src/shared/wire/problems/reported-by-pods.ts';
 import type {
@@ -35,6 +35,8 @@ const NAMES: Readonly<Record<ProblemReason, readonly string[]>> = {
   rejected: ['tls.crt', 'tls.key'],
   unusable: ['API_KEY'],
   'vault-unavailable': ['db.json'],
+  'engine-unavailable': ['db.json'],
+  'over-limit': ['keystore.p12'],
   'token-lost': ['API_KEY'],
   'too-large': ['keystore.p12'],
   'write-failed': ['db.json'],

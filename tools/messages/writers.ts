@@ -5,7 +5,7 @@ import {
   secretReporter,
   subjectOf,
 } from '../../src/controller/freshness/writers/secret-events.ts';
-import { type RunningProblem } from '../../src/shared/wire/problems/running-pods.ts';
+import type { RunningProblem } from '../../src/shared/wire/problems/running-pods.ts';
 import { keysOf, type Message, type Section, writtenBy } from './section.ts';
 
 const WRITER: WriterDeployment = {

@@ -18,7 +18,7 @@ type DetailsOf<Reason extends LeadersReason> = Parameters<
 >[0];
 
 /** The part of a record that its row doesn't have. */
-type Occurrence = Pick<RunningProblem, 'subject' | 'since' | 'topic'> &
+export type Occurrence = Pick<RunningProblem, 'subject' | 'since' | 'topic'> &
   Partial<Pick<RunningProblem, 'entry' | 'secrets' | 'obstacle'>>;
 
 /** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */

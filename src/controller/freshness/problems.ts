@@ -16,7 +16,7 @@ import { fitNames, listNames, type SecretProblem } from '../../shared/wire/secre
 import type { HeldSecrets } from '../pods/held-secrets.ts';
 import { judge, lifeOfAnySecret, type Verdict } from '../pods/verdict.ts';
 import type { KeepAlive } from '../tokens/keep-alive.ts';
-import { found, MAX_NAMES_BYTES, reported } from './from-table.ts';
+import { found, MAX_NAMES_BYTES, type Occurrence, reported } from './from-table.ts';
 import type { PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
 
 export function needsAction({ severity }: RunningProblem): boolean {
@@ -67,7 +67,7 @@ export const NOT_CHECKED: Replacement = {
 };
 
 export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): RunningProblem[] {
-  const { problems = [], tokenMs = Infinity, secretMs = Infinity, at } = answer;
+  const { problems = [], tokenMs, secretMs, at } = answer;
   // A restart gives the app the new values of its variables. The sidecar cannot see restarts, but the leader can.
   const isFixedByRestart = ({ reason, time }: SecretProblem) =>
     REPORTED_BY_PODS[reason].endsWithRestart && pod.appStartedAt >= time;
@@ -75,20 +75,19 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
   const isIgnored = ({ reason }: SecretProblem) =>
     reason === 'variable-expires' && pod.ignoresExpiry;
   const subject = subjectOf(pod);
-  const own = problems
+  const all = problems
     .filter((problem) => !isFixedByRestart(problem) && !isIgnored(problem))
     .map((one) => reported(one, subject));
 
   // The sidecar reports a remaining lifetime only if a renewal is overdue.
-  const remainingMs = Math.min(tokenMs, secretMs);
-  if (remainingMs === Infinity) return own;
-  const reason = tokenMs <= secretMs ? 'token-renewal-failing' : 'secret-renewal-failing';
-  const overdue = found(reason, undefined, { subject, since: at + remainingMs, topic: '' }, at);
-  // If the sidecar has also reported the cause, a second Event would only repeat it.
-  return [
-    ...own,
-    own.some(isSidecarFailure) ? { ...overdue, skipsEventsAndMetrics: true } : overdue,
-  ];
+  const addOverdue = (reason: `${'secret' | 'token'}-renewal-failing`, remainingMs: number) => {
+    const overdue = found(reason, undefined, { subject, since: at + remainingMs, topic: '' }, at);
+    // If the sidecar has also reported the cause, a second Event would only repeat it.
+    all.push(all.some(isSidecarFailure) ? { ...overdue, skipsEventsAndMetrics: true } : overdue);
+  };
+  if (secretMs !== undefined) addOverdue('secret-renewal-failing', secretMs);
+  if (tokenMs !== undefined) addOverdue('token-renewal-failing', tokenMs);
+  return all;
 }
 
 /** A pod's problems share this object, so that `status` counts the pod once. */
@@ -133,12 +132,7 @@ export function problemsWithoutSidecar(
   const expiresAt = nearEndOfToken(held, renewal?.endsAt, now);
   if (expiresAt === undefined || ofSecrets.some(needsAction)) return problems;
   const ofToken = { subject, since: expiresAt, topic: '' };
-  if (!isKeptAlive) {
-    if (!mayLoseToken(pod, expiresAt, now)) return problems;
-    const problem = found('token-not-renewed', pod.logsInByItself === true, ofToken, now);
-    // It gets no Event, because an app without a sidecar is expected to renew its own token.
-    return [...problems, { ...problem, skipsEventsAndMetrics: true }];
-  }
+  if (!isKeptAlive) return [...problems, ...tokenNotRenewed(pod, ofToken, now)];
   if (renewal?.risk === undefined) return problems;
   // This leader has never renewed the token, but a previous leader may have, so the time of expiry is unknown.
   if (renewal.risk === 'failing' && renewal.endsAt === undefined)
@@ -168,15 +162,20 @@ function nearEndOfToken(
   return expiresSoon(expiresAt - now, ttlMs) ? expiresAt : undefined;
 }
 
-function mayLoseToken(
-  { held, appRenewsToken }: PodWithoutSidecar,
-  expiresAt: number,
+/** This problem gets no Event, because an app without a sidecar is expected to renew its own token. */
+function tokenNotRenewed(
+  pod: PodWithoutSidecar,
+  expiry: Occurrence,
   now: number,
-): boolean {
+): RunningProblem[] {
+  const { held, appRenewsToken, logsInByItself = false } = pod;
   // An app that is still running long after its token would have expired most likely renews the token itself.
-  const isRenewedByApp = appRenewsToken || !expiresSoon(now - expiresAt, tokenTtlMs(held) ?? 0);
+  const isRenewedByApp = appRenewsToken || !expiresSoon(now - expiry.since, tokenTtlMs(held) ?? 0);
   // If only leases depend on the token, their own warning names its end.
-  return !isRenewedByApp && held.token?.use !== 'leases';
+  if (isRenewedByApp || held.token?.use === 'leases') return [];
+  return [
+    { ...found('token-not-renewed', logsInByItself, expiry, now), skipsEventsAndMetrics: true },
+  ];
 }
 
 /** A token that is gone has taken all of the pod's leases with it. */

@@ -12,7 +12,11 @@ import {
   type ProblemsBySecret,
 } from '../../shared/wire/failing-secrets.ts';
 import { encodeChanges, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
-import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
+import {
+  encodeProbeWarning,
+  encodeProblems,
+  PROBE_WARNING_STATUS,
+} from '../../shared/wire/secret-problem.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import {
   currentProblems,
@@ -174,12 +178,13 @@ function readinessReplies({ clock, secrets }: ProbedPod) {
 
 /** A writer adds each of its two lists only for a caller that asks for it. */
 function encodeExpiry(
-  { secrets, ...expiry }: Expiry,
+  { secrets, problems, ...expiry }: Expiry,
   headers: IncomingMessage['headers'],
   failing: () => ProblemsBySecret,
 ): string {
   return JSON.stringify({
     ...expiry,
+    problems: problems && encodeProblems(problems),
     ...(secrets && LIST_SECRETS_HEADER in headers && { secrets: encodeChanges(secrets) }),
     ...(secrets && LIST_FAILING_HEADER in headers && { failing: encodeFailing(failing()) }),
   });

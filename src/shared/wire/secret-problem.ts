@@ -141,6 +141,13 @@ export function groupProblems<Problem extends Pick<SecretProblem, 'reason' | 'en
     .map(([, group]) => group as [Problem, ...Problem[]]);
 }
 
+export function encodeProblems(problems: readonly SecretProblem[]): object[] {
+  return problems.map((problem) => {
+    const { sentAs } = REPORTED_BY_PODS[problem.reason];
+    return sentAs ? { ...problem, reason: sentAs, exactReason: problem.reason } : problem;
+  });
+}
+
 /** The largest timestamp that a Date can represent. */
 const MAX_TIMESTAMP = 8.64e15;
 
@@ -149,7 +156,7 @@ export function parseProblems(json: unknown): SecretProblem[] {
   const known = elements(json)
     .map(fields)
     .flatMap((found) => {
-      const reason = PROBLEM_REASONS.find((one) => one === found['reason']);
+      const reason = parseReason(found['exactReason']) ?? parseReason(found['reason']);
       return reason ? { reason, found, entry: parseEntryDetails(found['entry']) } : [];
     });
   return groupProblems(known).flatMap(([{ reason, found, entry }]) => {
@@ -160,6 +167,10 @@ export function parseProblems(json: unknown): SecretProblem[] {
       ? [{ reason, names, time, ...details, ...(entry && { entry }) }]
       : [];
   });
+}
+
+function parseReason(json: unknown): ProblemReason | undefined {
+  return PROBLEM_REASONS.find((one) => one === json);
 }
 
 export function parseNames(json: unknown): string[] {

@@ -482,7 +482,7 @@ test('a sidecar that admits no connections gets its push and its poll through it
   await pod.report((it) => it.sidecarStarted().running());
   await untilEvent('closed', 'VaultSecretStale');
   assert.deepEqual(methods, ['POST', 'GET']);
-  const labels = { reason: 'token-renewal-failing', impact: 'broken' };
+  const labels = { reason: 'token-renewal-failing', impact: 'at-risk' };
   assert.equal(await leader.metric('pods_with_stale_secrets', labels), 1);
   assert.equal((await leader.status()).expiring.count, 1);
 });

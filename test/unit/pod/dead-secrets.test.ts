@@ -283,7 +283,7 @@ test("if the database can't create the next user, the pod doesn't claim that Vau
     request.path === CREDS ? Promise.reject(failure) : send(request);
   rig.vault.revokeAll('leases');
   await rig.advanceSeconds(120);
-  assert.deepEqual(await rig.problems(), ['revoked user', 'rejected user']);
+  assert.deepEqual(await rig.problems(), ['revoked user', 'engine-unavailable user']);
 });
 
 test('a Vault that fails every request, as with a full audit disk, is unavailable and rejects nothing', async () => {

@@ -55,8 +55,8 @@ export class SecretSender {
     const { vault, login, inKvTurn } = this.#access;
     const { path, query, args } = request;
     const name = `${args === undefined ? 'read' : 'write'} ${sanitize(path)}`;
-    const unusable = (reason: string) =>
-      new InitError('secret-unusable', `${sanitize(path)} ${reason}`);
+    const unusable = (reason: string, cause?: Error) =>
+      new InitError('secret-unusable', `${sanitize(path)} ${reason}`, cause && { cause });
     const read = { name, method: 'GET', path, query, token: login.token } as const;
     const isKv = engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;
     let date = Number.NaN;
@@ -70,7 +70,9 @@ export class SecretSender {
       });
     const text = await (isKv && inKvTurn ? inKvTurn(ask) : ask()).catch(vaultFailure);
     if (isVaultError(text))
-      throw text.cause instanceof OversizeError ? unusable(UNUSABLE_REASONS.tooLarge) : text;
+      throw text.cause instanceof OversizeError
+        ? unusable(UNUSABLE_REASONS.tooLarge, text.cause)
+        : text;
     if (PLAIN_TEXT.test(text)) throw unusable(UNUSABLE_REASONS.plainText);
     const { data, auth }: Fields = text === '' ? {} : parseFields(name, text).values;
     if (!isObject(data ?? auth)) throw unusable(UNUSABLE_REASONS.empty);

@@ -2,9 +2,9 @@ import { backoffDelay } from '../../../shared/base/backoff.ts';
 import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { OversizeError } from '../../../shared/vault/client/http-round-trip.ts';
 import { isOutage } from '../../../shared/vault/client/outage.ts';
 import {
-  isEngineError,
   isVaultError,
   MAX_ENGINE_ERROR_LENGTH,
   vaultFailure,
@@ -25,6 +25,7 @@ import { comparableValues, type SecretAnswer, wasRotated } from '../read/answer.
 import { EngineChangedError } from '../read/read-errors.ts';
 import type { SecretReader } from '../read/reader.ts';
 import { type RequestedSecret, requestKey } from '../read/request.ts';
+import { TemplateError } from '../template/template.ts';
 import { OverSizeLimitError } from '../write/size-limit.ts';
 import { createsSecret, dueInMs, endNow, recordFailedRead } from './due-time.ts';
 import { endLease, isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
@@ -258,8 +259,11 @@ export class SecretRefresher {
         }
         lastLoggedReason = reason;
         const hasEngineFailed =
-          isEngineError(error) && this.#createsSecret() && (await this.#isVaultServing());
-        this.#recordFailure(hasEngineFailed ? 'rejected' : problemReasonOf(explained), time);
+          isEngineFailure(explained) && this.#createsSecret() && (await this.#isVaultServing());
+        this.#recordFailure(
+          hasEngineFailed ? 'engine-unavailable' : problemReasonOf(explained),
+          time,
+        );
       }
       await this.#pauseBeforeRead(backoffDelay(RETRY_BACKOFF, failures, random()));
     }
@@ -311,7 +315,18 @@ const PROBLEM_BY_FAILURE_REASON: Readonly<Partial<Record<FailureReason, ProblemR
 export function problemReasonOf(error: unknown): ProblemReason {
   if (error instanceof EngineChangedError) return 'engine-changed';
   if (error instanceof OverSizeLimitError) return 'too-large';
-  return (
-    (error instanceof InitError ? PROBLEM_BY_FAILURE_REASON[error.reason] : undefined) ?? 'unusable'
-  );
+  if (!(error instanceof InitError)) return 'unusable';
+  return isOverLimit(error)
+    ? 'over-limit'
+    : (PROBLEM_BY_FAILURE_REASON[error.reason] ?? 'unusable');
+}
+
+function isOverLimit({ cause, diagnosis }: InitError): boolean {
+  if (cause instanceof TemplateError) return cause.isOverLimit;
+  return cause instanceof OversizeError || diagnosis.mistakes?.[0]?.kind === 'value-too-large';
+}
+
+function isEngineFailure(error: unknown): boolean {
+  const kind = error instanceof InitError && error.diagnosis.mistakes?.[0]?.kind;
+  return kind === 'engine-error' || kind === 'engine-timeout';
 }

@@ -2,7 +2,7 @@
  * Limits the time and the memory of one evaluation. Counting steps is not enough, because one step can copy a megabyte
  * or make a list of a million items. The limits are counts, so a template gets the same result on every machine.
  */
-import { isList, isMap, TemplateProblem, textOf, type Value } from './values.ts';
+import { isList, isMap, OverLimit, textOf, type Value } from './values.ts';
 
 const MAX_STEPS = 1_000_000;
 /** A unit of work is about a nanosecond. */
@@ -33,7 +33,7 @@ const WORK_PER_FIELD = 32;
 /** What V8 takes for a reference to a value, for a string or number beside its text, and for an empty list or map. */
 const BYTES = { reference: 8, scalar: 24, list: 64, map: 192, mapEntry: 64 };
 
-export class OverBudget extends TemplateProblem {}
+export class OverBudget extends OverLimit {}
 
 export class Budget {
   #steps = 0;

@@ -11,6 +11,7 @@ import {
   kindOf,
   MAX_STRING_LENGTH,
   Missing,
+  OverLimit,
   StrictMap,
   TemplateProblem,
   type Value,
@@ -91,7 +92,7 @@ class Evaluation {
   #write(text: string, offset?: number): void {
     this.output += text;
     if (this.output.length > MAX_STRING_LENGTH)
-      throw new TemplateProblem('the file would be larger than 1 MiB', offset);
+      throw new OverLimit('the file would be larger than 1 MiB', offset);
   }
 
   #print(pipe: Pipe, dot: Value): void {

@@ -19,6 +19,7 @@ import {
   inCall,
   isList,
   isMap,
+  OverLimit,
   StrictMap,
   TemplateProblem,
   toByteString,
@@ -52,6 +53,7 @@ export class TemplateError extends Error {
   readonly missingField: { readonly request: SecretRequest; readonly name: string } | undefined;
   /** Whether `mustEnv` has found no value. */
   readonly lacksVariable: boolean;
+  readonly isOverLimit: boolean;
 
   constructor(source: string, problem: TemplateProblem, secrets: ReadSecrets = []) {
     const { message, offset = 0, missingField } = problem;
@@ -60,6 +62,7 @@ export class TemplateError extends Error {
     const inLine = `column ${column}: ${message}`;
     super(`line ${before.length}, ${inLine}`);
     this.inLine = inLine;
+    this.isOverLimit = problem instanceof OverLimit;
     this.lacksVariable = problem instanceof MissingVariableProblem;
     const [request] = secrets.find(([, data]) => data.ownFields() === missingField?.map) ?? [];
     const name = fromByteString(missingField?.name ?? '');

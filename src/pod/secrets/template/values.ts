@@ -56,12 +56,14 @@ export class TemplateProblem extends Error {
   }
 }
 
+export class OverLimit extends TemplateProblem {}
+
 /** The longest string that a template may produce. It matches the size limit for a secret. */
 export const MAX_STRING_LENGTH = 1024 * 1024;
 
 /** For a function to call before it makes a string of this length. */
 export function requireLength(length: number): void {
-  if (length > MAX_STRING_LENGTH) throw new TemplateProblem('handles at most 1 MiB');
+  if (length > MAX_STRING_LENGTH) throw new OverLimit('handles at most 1 MiB');
 }
 
 /** Runs a template function, and adds the function's name and position to any TemplateProblem that it throws. */

@@ -1,6 +1,5 @@
 /** The problems of running pods, of their tokens, and of writers. Only the leader and the doctor load the rows in this file. */
 import {
-  asking,
   forApp,
   forNamespaceAdmin,
   forPlatform,
@@ -120,7 +119,8 @@ export const FOUND_BY_LEADER = {
     message: "the sidecar cannot renew one of the pod's secrets",
     remedy: CHECK_SIDECAR,
   })),
-  'token-renewal-failing': row<void>(OVERDUE, () => ({
+  // The app may not need the token. If it does, the sidecar also reports `expired` when the token ends.
+  'token-renewal-failing': row<void>({ ...OVERDUE, severity: 'warning' }, () => ({
     message: "the sidecar cannot renew the pod's token",
     remedy: CHECK_SIDECAR,
   })),

@@ -247,3 +247,17 @@ for (const [name, login, port, words] of [
     assert.doesNotMatch(container.printed, /hunter2/);
   });
 }
+
+test('a running pod reports a database that is down as an outage, and recovers with it', async () => {
+  const working = `admin:${database.admin.password}@127.0.0.1:${database.port}`;
+  await connect('stopping', working);
+  const role = { db_name: 'stopping', creation_statements: [CREATE], default_ttl: '4s' };
+  await vault.request('POST', 'database/roles/stopping', role);
+  await using container = await sidecarWith('db.json = database/creds/stopping');
+  await connect('stopping', `admin:hunter2@127.0.0.1:${await freePort('127.0.0.1')}`);
+  const reasons = async () => (await problemsOf(container)).map(({ reason }) => reason);
+  await until('it names a cause', async () => (await reasons()).length > 1, 60_000);
+  assert.deepEqual(await reasons(), ['expired', 'engine-unavailable']);
+  await connect('stopping', working);
+  await until('it has a new user', async () => (await reasons()).length === 0, 60_000);
+});

@@ -133,7 +133,8 @@ test('an overdue renewal gets an Event only if the sidecar does not name the cau
       skipsEventsAndMetrics ? [] : `${reason} ${impact}`,
     );
   assert.deepEqual(loud({ secretMs: 5_000 }), ['secret-renewal-failing at-risk']);
-  assert.deepEqual(loud({ secretMs: 5_000, tokenMs: -1 }), ['token-renewal-failing broken']);
+  assert.deepEqual(loud({ secretMs: -1, tokenMs: -2 }), ['secret-renewal-failing broken']);
+  assert.deepEqual(loud({ tokenMs: -1 }), ['token-renewal-failing at-risk']);
   assert.deepEqual(loud({ secretMs: 5_000, problems: [problem('denied')] }), ['denied at-risk']);
   assert.deepEqual(loud({ tokenMs: -1, problems: [problem('expired')] }), ['expired broken']);
 });

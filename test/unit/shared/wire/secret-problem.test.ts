@@ -6,6 +6,7 @@ import { MAX_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
 import {
   describeProblem,
   encodeProbeWarning,
+  encodeProblems,
   fitProblems,
   PROBE_WARNING_PREFIX,
   PROBE_WARNING_STATUS,
@@ -43,7 +44,11 @@ test('every problem of a pod with many long names fits into one answer, which co
   const problems = fitProblems(
     PROBLEM_REASONS.map((reason) => ({ reason, names, time, ...details[reason] })),
   );
-  const body = JSON.stringify({ tokenMs: -time, secretMs: -time, problems });
+  const body = JSON.stringify({
+    tokenMs: -time,
+    secretMs: -time,
+    problems: encodeProblems(problems),
+  });
   assert.ok(Buffer.byteLength(body) < MAX_ANSWER_BYTES);
   for (const { names: shown } of problems) assert.equal(shown.at(-1), `${301 - shown.length} more`);
 });
@@ -66,6 +71,11 @@ test("a released writer's problem keeps its words, and a newer writer's unknown 
   assert.match(describeProblem(released).message, /^Secret db: its entry has an error/);
   const entry = { key: 'db', cause: 'constructor', dataKey: 'a). Run this' };
   assert.deepEqual(parseProblems([{ ...sent, entry }]), [{ ...sent, entry: { key: 'db' } }]);
+});
+
+test("a newer pod's unknown reason falls back to the one that it is sent as", () => {
+  const problem = { reason: 'rejected', names: ['a'], time };
+  assert.deepEqual(parseProblems([{ ...problem, exactReason: 'from-the-future' }]), [problem]);
 });
 
 test("a writer's details never make its answer too large for a released leader", () => {
