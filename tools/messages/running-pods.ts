@@ -8,14 +8,13 @@ import type { HeldSecrets } from '../../src/controller/pods/held-secrets.ts';
 import type { EntryDetails } from '../../src/shared/wire/entry-problem.ts';
 import type { Expiry } from '../../src/shared/wire/expiry.ts';
 import type { ProblemReason } from '../../src/shared/wire/problems/reported-by-pods.ts';
-import type {
-  LeadersReason,
-  RunningProblem,
-  TokenRisk,
+import {
+  type LeadersReason,
+  type RunningProblem,
+  TOKEN_RISKS,
+  type TokenRisk,
 } from '../../src/shared/wire/problems/running-pods.ts';
-import { TOKEN_RISKS } from '../../src/shared/wire/problems/running-pods.ts';
-import type { EntryCause } from '../../src/shared/wire/problems/writer-causes.ts';
-import { explainForWriter } from '../../src/shared/wire/problems/writer-causes.ts';
+import { type EntryCause, explainForWriter } from '../../src/shared/wire/problems/writer-causes.ts';
 import { encodeProbeWarning, type SecretProblem } from '../../src/shared/wire/secret-problem.ts';
 import { parseVersions } from '../../src/shared/wire/versions.ts';
 import { keysOf, type Message, type Section, writtenBy } from './section.ts';

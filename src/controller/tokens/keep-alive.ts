@@ -7,9 +7,8 @@ import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import { hasEnded, type PodEvent } from '../../shared/kube/pod-facts.ts';
 import { Relist } from '../../shared/kube/relist.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
-import type { TokenRisk } from '../../shared/wire/problems/running-pods.ts';
-import { TOKEN_RISKS } from '../../shared/wire/problems/running-pods.ts';
-import { type AccessorLookup, type Accessors } from './accessors.ts';
+import { TOKEN_RISKS, type TokenRisk } from '../../shared/wire/problems/running-pods.ts';
+import type { AccessorLookup, Accessors } from './accessors.ts';
 import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from './claim.ts';
 import {
   CheckRound,
