@@ -250,11 +250,7 @@ test('a reference that no policy has rewritten gets the remedy for its cause, an
   assert.match(shown.printed, isOff);
   const finding = (check: RegExp) =>
     messageFor('VaultSecretFailed', 'from-vault-off', check, DB, 'injection.fromVault');
-  const ofAll = messageFor(
-    'VaultSecretFailed',
-    'from-vault-off',
-    /^warning pods\.waiting .*shop\/db/,
-  );
+  const ofAll = /^warning pods\.waiting .*shop\/db\b.*injection\.fromVault/;
   assertFinds((await doctor(ON)).findings, ofAll);
   assertFinds((await doctor(ON, 'pod', 'shop/db')).findings, finding(/^failed pod\.annotations:/));
   await controller.kill();
