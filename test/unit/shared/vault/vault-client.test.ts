@@ -255,6 +255,7 @@ test('a Vault that does not listen is unreachable, and has certainly done nothin
   await server[Symbol.asyncDispose]();
   const error = await errorOf(client(server.origin).send(REQUEST));
   assert.deepEqual([error.kind, 'maybeDone' in error && error.maybeDone], ['unreachable', false]);
+  assert.equal(error.reason, 'connection-refused');
 });
 
 test('a Vault whose certificate the CA did not sign is unreachable, and gets no byte of the request', async () => {
@@ -264,6 +265,7 @@ test('a Vault whose certificate the CA did not sign is unreachable, and gets no 
     const error = await errorOf(client(server.origin, options).send(REQUEST));
     assert.deepEqual([error.kind, 'maybeDone' in error && error.maybeDone], ['unreachable', false]);
     assert.match(error.detail, /^the certificate of https:\S+ is self-signed/);
+    assert.equal(error.reason, 'bad-certificate');
   }
   assert.equal(server.requests.length, 0);
 });
