@@ -2,7 +2,6 @@ import { backoffDelay } from '../../../shared/base/backoff.ts';
 import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { OversizeError } from '../../../shared/vault/client/http-round-trip.ts';
 import { isOutage } from '../../../shared/vault/client/outage.ts';
 import {
   isVaultError,
@@ -25,8 +24,7 @@ import { comparableValues, type SecretAnswer, wasRotated } from '../read/answer.
 import { EngineChangedError } from '../read/read-errors.ts';
 import type { SecretReader } from '../read/reader.ts';
 import { type RequestedSecret, requestKey } from '../read/request.ts';
-import { TemplateError } from '../template/template.ts';
-import { OverSizeLimitError } from '../write/size-limit.ts';
+import { isOverLimit, OverSizeLimitError } from '../write/size-limit.ts';
 import { createsSecret, dueInMs, endNow, recordFailedRead } from './due-time.ts';
 import { endLease, isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
 import type { PauseUntilRequest, RefreshRequests } from './refresh-requests.ts';
@@ -319,11 +317,6 @@ export function problemReasonOf(error: unknown): ProblemReason {
   return isOverLimit(error)
     ? 'over-limit'
     : (PROBLEM_BY_FAILURE_REASON[error.reason] ?? 'unusable');
-}
-
-function isOverLimit({ cause, diagnosis }: InitError): boolean {
-  if (cause instanceof TemplateError) return cause.isOverLimit;
-  return cause instanceof OversizeError || diagnosis.mistakes?.[0]?.kind === 'value-too-large';
 }
 
 function isEngineFailure(error: unknown): boolean {

@@ -2,11 +2,13 @@
  * The limit for the total size of a pod's secrets, which follows from the container's memory limit. The test
  * test/integration/long/sizing/large-secrets.test.ts shows that secrets up to this limit fit.
  */
+import { OversizeError } from '../../../shared/vault/client/http-round-trip.ts';
 import { diagnose } from '../../../shared/wire/diagnosis.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
 import type { SecretAnswer } from '../read/answer.ts';
 import { isGenerated } from '../read/lifetime.ts';
+import { TemplateError } from '../template/template.ts';
 import { fieldsByContent } from './field-references.ts';
 import type { Output } from './outputs.ts';
 
@@ -25,6 +27,12 @@ export class OverSizeLimitError extends InitError {
   constructor() {
     super('secret-unusable', diagnose({ kind: 'secrets-too-large' }));
   }
+}
+
+/** Whether a single secret, file or variable is too large, or a template does too much work. */
+export function isOverLimit({ cause, diagnosis }: InitError): boolean {
+  if (cause instanceof TemplateError) return cause.isOverLimit;
+  return cause instanceof OversizeError || diagnosis.mistakes?.[0]?.kind === 'value-too-large';
 }
 
 /** Refuses an answer or an output that grows the total beyond the limit. Whatever doesn't grow it is always accepted. */
