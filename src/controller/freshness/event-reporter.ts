@@ -1,4 +1,6 @@
-import { inSentences } from '../../shared/base/explanation.ts';
+import { capitalized, inSentences } from '../../shared/base/explanation.ts';
+import type { Ticket } from '../../shared/base/fair-queue.ts';
+import type { LogFields } from '../../shared/base/logger.ts';
 import {
   type EventReporterDeps,
   leadersNotice,
@@ -13,34 +15,47 @@ import type { PodIdentity } from './running-pod.ts';
 
 export type EventReporter = StandingProblems<PodIdentity, RunningProblem>;
 
-/** Writes a log line and a Kubernetes Event for each new problem of a pod, and for its recovery. */
-export function eventReporter({ logger, write }: EventReporterDeps): EventReporter {
+/** What differs between the reports about pods, writers and real Secrets. */
+interface Kind<Subject> {
+  readonly maxPerSecond: number;
+  readonly objectOf: (subject: Subject) => PodNotice['pod'];
+  /** Without this, nothing is logged. */
+  readonly logFields?: (subject: Subject) => LogFields;
+  readonly recovery: (subject: Subject) => string;
+}
+
+/** Writes a log line and a Kubernetes Event for each new problem of a subject, and for its recovery. */
+export function problemReporter<Subject extends Ticket>(
+  { logger, write }: EventReporterDeps,
+  { maxPerSecond, objectOf, logFields, recovery }: Kind<Subject>,
+): StandingProblems<Subject, RunningProblem> {
   return new StandingProblems({
-    maxPerSecond: REPORTS_PER_SECOND.runningPods,
+    maxPerSecond,
     // A warning must not go on naming an obstacle or a cause that has given way to another one.
     keyOf: ({ reason, impact, topic }) => `${reason} ${impact} ${topic}`,
     needsAction,
-    report(pod, problem, isNew) {
+    report(subject, problem, isNew) {
       const { reason, impact, message, remedy } = problem;
       const level = needsAction(problem) ? 'warn' : 'info';
-      if (isNew)
-        logger[level]({ ...logFields(pod), reason, impact, remedy: String(remedy) }, message);
+      if (isNew && logFields)
+        logger[level]({ ...logFields(subject), reason, impact, remedy: String(remedy) }, message);
       const topic = `${reason} ${impact}${hasLostNamespace(problem) ? ' namespace' : ''}`;
-      write(leadersNotice(objectOf(pod), 'VaultSecretStale', topic, inSentences(problem)));
+      write(leadersNotice(objectOf(subject), 'VaultSecretStale', topic, inSentences(problem)));
     },
-    // Without this Event, the pod would look broken until Kubernetes deletes the last warning, an hour later.
-    reportRecovery(pod) {
-      logger.info(logFields(pod), "the pod's secrets are current again");
-      const message = "The pod's secrets are current again";
-      write(leadersNotice(objectOf(pod), 'VaultSecretCurrent', '', message));
+    // Without this Event, the subject would look broken until Kubernetes deletes the last warning, an hour later.
+    reportRecovery(subject) {
+      const message = recovery(subject);
+      if (logFields) logger.info(logFields(subject), message);
+      write(leadersNotice(objectOf(subject), 'VaultSecretCurrent', '', capitalized(message)));
     },
   });
 }
 
-function objectOf({ uid, namespace, name }: PodIdentity): PodNotice['pod'] {
-  return { uid, namespace, name };
-}
-
-function logFields({ namespace, name, uid, role }: PodIdentity) {
-  return { pod: `${namespace}/${name}`, uid, role };
+export function eventReporter(deps: EventReporterDeps): EventReporter {
+  return problemReporter(deps, {
+    maxPerSecond: REPORTS_PER_SECOND.runningPods,
+    objectOf: ({ uid, namespace, name }) => ({ uid, namespace, name }),
+    logFields: ({ namespace, name, uid, role }) => ({ pod: `${namespace}/${name}`, uid, role }),
+    recovery: () => "the pod's secrets are current again",
+  });
 }

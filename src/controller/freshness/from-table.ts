@@ -59,11 +59,12 @@ export function reported(problem: SecretProblem, pod: Subject, subject = pod): R
 
 function recordOf(
   reason: RunningReason,
-  { explain: _, ...traits }: RunningRow<never>,
+  { severity, owner, isRevoked, isForecast, isOverdue }: RunningRow<never>,
   words: Explanation,
   occurrence: Occurrence,
 ): RunningProblem {
-  return { reason, ...traits, impact: IMPACTS[traits.severity], ...words, ...occurrence };
+  const flags = { isRevoked, isForecast, isOverdue };
+  return { reason, severity, owner, impact: IMPACTS[severity], ...flags, ...words, ...occurrence };
 }
 
 /** Adds what only the leader knows to the remedy for a writer's problem: where the log is, and whom to ask. */

@@ -1,6 +1,6 @@
 /** Determines the problems with a running pod's secrets and token, and how serious each of them is. */
 
-import { forPlatform, type Remedy } from '../../shared/base/advice.ts';
+import { advise, forPlatform, type Remedy } from '../../shared/base/advice.ts';
 import { CA_NOTICE_MS } from '../../shared/base/certificate-chain.ts';
 import type { Expiry } from '../../shared/wire/expiry.ts';
 import { expiresSoon } from '../../shared/wire/life.ts';
@@ -203,7 +203,7 @@ function topicOf(names: string, obstacle: Obstacle | undefined): string {
 function withoutPlan(risk: TokenRisk | undefined): Replacement {
   if (risk !== 'unconfirmed') return NO_ROLLOUTS;
   const { message, remedy } = TOKEN_RISKS.unconfirmed.explain();
-  return { ...NO_ROLLOUTS, remedy: `${message}; ${remedy}` };
+  return { ...NO_ROLLOUTS, remedy: advise`${message}; ${remedy}` };
 }
 
 /** A secret that nothing renews is only a notice at first, and needs action when it is about to expire. */

@@ -1,10 +1,10 @@
 /** The problem of a missing writer, and its Events. */
 
-import { inSentences } from '../../../shared/base/explanation.ts';
-import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
+import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
 import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
-import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
+import type { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
+import { problemReporter } from '../event-reporter.ts';
 import { found } from '../from-table.ts';
 import { selectorOf, type WriterDeployment } from './deployments.ts';
 
@@ -23,32 +23,13 @@ type Subject = WriterDeployment & { readonly role: '' };
 
 export type AbsenceReporter = StandingProblems<Subject, RunningProblem>;
 
-/** Writes a log line, and an Event on the Deployment, when a writer goes missing and when it is back. */
-export function absenceReporter({ logger, write }: EventReporterDeps): AbsenceReporter {
-  const objectOf = ({ uid, namespace, name }: Subject) => ({
-    uid,
-    namespace,
-    name,
-    kind: 'Deployment',
-  });
-  const logFields = ({ namespace, name }: Subject) => ({
-    workload: `${namespace}/${name}`,
-    kind: 'Deployment',
-  });
-  return new StandingProblems({
+/** Reports on the Deployment when a writer goes missing and when it is back. */
+export function absenceReporter(deps: EventReporterDeps): AbsenceReporter {
+  const kind = 'Deployment';
+  return problemReporter(deps, {
     maxPerSecond: REPORTS_PER_SECOND.missingWriters,
-    keyOf: ({ topic }) => topic,
-    needsAction: () => true,
-    report(writer, absence, isNew) {
-      const { reason, impact, message, remedy } = absence;
-      if (isNew)
-        logger.warn({ ...logFields(writer), reason, impact, remedy: String(remedy) }, message);
-      write(leadersNotice(objectOf(writer), 'VaultSecretStale', reason, inSentences(absence)));
-    },
-    reportRecovery(writer) {
-      const state = `writer of the release ${writer.release} is ready again`;
-      logger.info(logFields(writer), `the ${state}`);
-      write(leadersNotice(objectOf(writer), 'VaultSecretCurrent', '', `The ${state}`));
-    },
+    objectOf: ({ uid, namespace, name }) => ({ uid, namespace, name, kind }),
+    logFields: ({ namespace, name }) => ({ workload: `${namespace}/${name}`, kind }),
+    recovery: ({ release }) => `the writer of the release ${release} is ready again`,
   });
 }

@@ -1,13 +1,13 @@
 /** The Events on a real Secret. */
-import { inSentences } from '../../../shared/base/explanation.ts';
+
 import type { Ticket } from '../../../shared/base/fair-queue.ts';
-import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
+import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
 import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
-import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
+import type { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
+import { problemReporter } from '../event-reporter.ts';
 import { reported } from '../from-table.ts';
-import { needsAction } from '../problems.ts';
 import type { PodIdentity } from '../running-pod.ts';
 
 interface Subject extends Ticket {
@@ -38,18 +38,10 @@ export function explainForTeam(
 }
 
 /** Writes no log lines, because the same problems are logged for the writer's pod. */
-export function secretReporter({ write }: EventReporterDeps): SecretReporter {
-  return new StandingProblems({
+export function secretReporter(deps: EventReporterDeps): SecretReporter {
+  return problemReporter(deps, {
     maxPerSecond: REPORTS_PER_SECOND.realSecrets,
-    keyOf: ({ reason, topic }) => `${reason} ${topic}`,
-    needsAction,
-    report(secret, problem) {
-      write(leadersNotice(secret, 'VaultSecretStale', problem.reason, inSentences(problem)));
-    },
-    reportRecovery(secret) {
-      write(
-        leadersNotice(secret, 'VaultSecretCurrent', '', `The Secret ${secret.name} is up to date`),
-      );
-    },
+    objectOf: (secret) => secret,
+    recovery: ({ name }) => `the Secret ${name} is up to date`,
   });
 }

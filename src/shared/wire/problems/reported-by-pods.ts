@@ -6,15 +6,15 @@ import type { Row } from './problem.ts';
 
 export interface RunningRow<Details> extends Row<Details> {
   /** The pod's leases have ended before their time. */
-  readonly isRevoked?: true;
+  readonly isRevoked?: true | undefined;
   /** It is announced long ahead, often by many pods at once, while their sidecars work normally. */
-  readonly isForecast?: true;
+  readonly isForecast?: true | undefined;
   /** A server is down. That is often brief, and affects all secrets in the same way. */
   readonly isOutage?: true;
   /** The problem's time is that of the value's last change, and a container that started later has the new value. */
   readonly endsWithRestart?: true;
   /** A renewal is overdue, and the problem's time is when the secret or token expires. */
-  readonly isOverdue?: true;
+  readonly isOverdue?: true | undefined;
   /** A leader drops the reasons that it doesn't know, so a newer one travels with this reason of 1.0.0. */
   readonly sentAs?: 'rejected' | 'unusable';
 }
