@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import {
@@ -22,12 +22,13 @@ async function healthPort(key: string | undefined, { replays = false } = {}) {
     return { source: filter } as Status;
   };
   const [route] = Object.values<Routes[string]>(encryptedStatusRoute(read, () => key));
-  const server = createServer(async ({ url = '' }, response) => {
+  const answer = async (url: string, response: ServerResponse) => {
     const { status, text } =
       (await route?.(new URLSearchParams(url.split('?')[1]))) ?? assert.fail();
     traffic.push(url, String(text));
     response.writeHead(status).end(replays ? traffic[1] : text);
-  });
+  };
+  const server = createServer(({ url = '' }, response) => void answer(url, response));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const ask = (withKey: string) => readEncryptedStatus(address, withKey, 'pod:web', { clock });
