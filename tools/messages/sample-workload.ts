@@ -1,5 +1,6 @@
 import type { WorkloadStatus } from '../../src/controller/rollouts/decide/workload-status.ts';
 import type { GrantedVersion } from '../../src/controller/rollouts/granted-paths.ts';
+import type { KnownWorkload } from '../../src/controller/rollouts/known-workload.ts';
 import type { KvMetadata } from '../../src/controller/rollouts/kv-metadata.ts';
 import type { RolloutPod } from '../../src/controller/rollouts/rollout-pod.ts';
 import { TrackedWorkload } from '../../src/controller/rollouts/tracked-workload.ts';
@@ -14,7 +15,7 @@ export interface Names {
   readonly paths: readonly [string, ...string[]];
 }
 
-export interface Situation extends Partial<Pick<TrackedWorkload, 'blocker' | 'recordProblem'>> {
+export interface Situation extends Partial<Pick<KnownWorkload, 'blocker' | 'recordProblem'>> {
   readonly status?: Partial<WorkloadStatus>;
   readonly facts?: Partial<Pick<WorkloadFacts, 'release' | 'syncedBy' | 'argo' | 'isOrdered'>>;
   readonly inVault?: Partial<KvMetadata>;
@@ -41,10 +42,10 @@ const LATEST: KvMetadata = {
 export function sampleWorkload(
   names: Names,
   { status, facts, inVault, hasFailedBefore, ...problems }: Situation = {},
-): TrackedWorkload {
+): KnownWorkload {
   const kind = facts?.argo ? 'Rollout' : facts?.isOrdered ? 'StatefulSet' : 'Deployment';
   const owner = { namespace: names.namespace, kind, name: names.workload };
-  const workload = Object.assign(new TrackedWorkload(owner, 0), { unchecked: undefined }, problems);
+  const workload = { ...new TrackedWorkload(owner, 0).known, unchecked: undefined, ...problems };
   const { release = 'first', syncedBy, argo, isOrdered } = facts ?? {};
   const inUse = versionsOf(names, 2);
   const lastGood = sampleRevision(names, 2);

@@ -1,6 +1,6 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import type { Writer } from '../../src/controller/freshness/writers/writer-checker.ts';
-import type { TrackedWorkload } from '../../src/controller/rollouts/tracked-workload.ts';
+import type { KnownWorkload } from '../../src/controller/rollouts/known-workload.ts';
 import type { Logger } from '../../src/shared/base/logger.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import type { EventReason } from '../../src/shared/kube/events/reasons.ts';
@@ -16,7 +16,7 @@ export interface Message {
   /** What has caused the Event of a running pod. */
   readonly problem?: RunningProblem;
   /** What a warning about rollouts is about. */
-  readonly workload?: TrackedWorkload;
+  readonly workload?: KnownWorkload;
   /** The writer that is missing. */
   readonly writer?: Writer;
 }

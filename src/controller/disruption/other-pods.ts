@@ -38,7 +38,9 @@ export function isOverdue({ at, goneAt }: Deletion, now: number): boolean {
 }
 
 export function newPodLacksSecrets(disruption: Disruption): Maybe<Hold> {
-  const pod = unprovenPods(disruption).find((one) => isWitness(one, disruption) && !one.hasSecrets);
+  const pod = unprovenPods(disruption).find(
+    (one) => predictsReplacement(one, disruption) && !one.hasSecrets,
+  );
   return pod && waitFor(pod, disruption, 'no-secrets');
 }
 
@@ -59,7 +61,7 @@ export function newPodIsNotReady(disruption: Disruption): Maybe<Hold> {
   const awaited = unprovenPods(disruption).find((pod) =>
     isLikeReplacement(pod, disruption)
       ? pod.hasNode || !isComplete
-      : isWitness(pod, disruption) && now < pod.createdAt + (plan?.patienceMs ?? 0),
+      : predictsReplacement(pod, disruption) && now < pod.createdAt + (plan?.patienceMs ?? 0),
   );
   return awaited && waitFor(awaited, disruption);
 }
@@ -112,7 +114,7 @@ function unprovenPods(disruption: Disruption): Replica[] {
 }
 
 /** Whether the pod shows how a replacement would fare. A revocation may mean that Vault is broken, which any release shows. */
-function isWitness(pod: Replica, disruption: Disruption): boolean {
+function predictsReplacement(pod: Replica, disruption: Disruption): boolean {
   return pod.hasNode && (isLikeReplacement(pod, disruption) || disruption.cause === 'revocation');
 }
 

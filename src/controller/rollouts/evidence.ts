@@ -1,13 +1,17 @@
+import type { Symptom } from '../../shared/wire/problems/workloads.ts';
 import { judge, lifeOf, lifeOfLeases, type Verdict } from '../pods/verdict.ts';
 import type { LookUp } from './polled-path.ts';
 import type { RealSecrets } from './real-secrets.ts';
 import type { RolloutPod } from './rollout-pod.ts';
+import type { SecretUser } from './vault-view.ts';
 
 /** What the leader has found out about the secrets that pods hold. */
 export interface Evidence {
   readonly lookUp: LookUp;
   readonly isTokenGone: (uid: string) => boolean;
   readonly realSecrets: Pick<RealSecrets, 'lastChange' | 'whyUnfollowed'>;
+  /** Returns why the checks don't prove that the workload is current, if they don't. */
+  readonly whyUnchecked: (workload: SecretUser) => Symptom<'unchecked'> | undefined;
   /** The setting `rollouts.minLifetime`. */
   readonly minLifetimeMs: number;
 }

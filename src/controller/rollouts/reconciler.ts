@@ -9,14 +9,12 @@ import { namespaceOf, type SecretChanges } from '../../shared/wire/secret-change
 import type { ConfirmPods } from '../disruption/known-pods.ts';
 import type { Limits } from '../disruption/limits.ts';
 import type { Deadline } from './decide/deadlines.ts';
-import { evaluate } from './decide/evaluate.ts';
-import { isHeldUp } from './decide/ongoing-rollout.ts';
-import { findOutage } from './decide/outage.ts';
 import { pace } from './decide/pacing.ts';
 import type { Correction, WorkloadStatus } from './decide/workload-status.ts';
 import type { Evidence } from './evidence.ts';
 import { Fetcher, type FetcherDeps } from './fetcher.ts';
 import type { GrantSettings } from './granted-paths.ts';
+import type { KnownWorkload } from './known-workload.ts';
 import { Ramps } from './ramps.ts';
 import type { RealSecrets } from './real-secrets.ts';
 import { Recorder, type RecorderDeps } from './recorder.ts';
@@ -82,7 +80,7 @@ export class Reconciler implements Disposable {
   readonly #fetcher: Fetcher;
   readonly #starter: Starter;
   readonly #loop: Disposable;
-  readonly #workloads = new TrackedWorkloads((dropped) => this.#events.forget(dropped));
+  readonly #workloads = new TrackedWorkloads((dropped) => this.#events.forget(dropped.known));
   /** The UIDs of the pods whose annotation `vault-refresh-at` has changed since the last tick. */
   readonly #requestingPods = new Set<string>();
   /** Each workload has been checked once in this term. */
@@ -115,7 +113,10 @@ export class Reconciler implements Disposable {
     this.#evidence = {
       lookUp: (path) => this.#poller.lastResult(path),
       isTokenGone: deps.isTokenGone,
-      realSecrets: this.#realSecrets,
+      realSecrets,
+      whyUnchecked: (workload) =>
+        this.#poller.whyUnchecked(workload) ??
+        workload.pods.map((pod) => realSecrets.whyUnchecked(pod)).find(Boolean),
       minLifetimeMs: deps.settings.rollouts.minLifetimeMs,
     };
     this.#fetcher = new Fetcher(deps, term);
@@ -171,16 +172,15 @@ export class Reconciler implements Disposable {
   }
 
   refetch(owner: Owner): void {
-    const workload = this.#workloads.get(owner);
-    if (workload) workload.fetchedAt = undefined;
+    this.#workloads.get(owner)?.refetch();
   }
 
-  workloads(): TrackedWorkload[] {
-    return this.#workloads.all().filter((workload) => workload.isReportable());
+  workloads(): KnownWorkload[] {
+    return this.#workloads.all().flatMap((one) => (one.isReportable() ? one.known : []));
   }
 
-  workloadsWithOutage(): TrackedWorkload[] {
-    return this.#workloads.all().filter(({ outage }) => outage !== undefined);
+  workloadsWithOutage(): KnownWorkload[] {
+    return this.#workloads.all().flatMap(({ known }) => (known.outage ? known : []));
   }
 
   /** Until this is true, a workload that has a problem may not show it yet. */
@@ -226,8 +226,8 @@ export class Reconciler implements Disposable {
       (one) => one.updateDeadlines(clock.wallClock()),
       signal,
     );
-    this.deadlines = new Map(workloads.flatMap(({ deadlines }) => [...deadlines]));
-    const corrections = workloads.flatMap(({ status }) => status.correction ?? []);
+    this.deadlines = new Map(workloads.flatMap(({ known }) => [...known.deadlines]));
+    const corrections = workloads.flatMap(({ known }) => known.status.correction ?? []);
     this.corrections = new Map(corrections.map((one) => [one.uid, one]));
     this.#hasCheckedAll ||= this.#workloads.all().every((one) => one.isChecked());
 
@@ -239,7 +239,8 @@ export class Reconciler implements Disposable {
         !workload.needsFetch(now, intervalMs) &&
         !(hasHealing && workload.awaitsHealing(clock.wallClock())),
     );
-    this.#events.writeWarnings(recentlyFetched, now);
+    const reportable = recentlyFetched.map(({ known }) => known);
+    this.#events.writeWarnings(reportable, now);
   }
 
   /** Nothing may roll before this has succeeded, because only the records tell which versions are held back. */
@@ -257,7 +258,8 @@ export class Reconciler implements Disposable {
     const { settings, clock } = this.#deps;
     const pods = this.#podsIn(namespace);
     this.#workloads.setPods(namespace, pods, settings, clock.wallClock());
-    this.#poller.setWorkloads(namespace, this.#workloads.inNamespace(namespace));
+    const workloads = this.#workloads.inNamespace(namespace).map(({ known }) => known);
+    this.#poller.setWorkloads(namespace, workloads);
     this.#realSecrets.setPods(namespace, pods);
   }
 
@@ -267,7 +269,7 @@ export class Reconciler implements Disposable {
 
   /** A request covers the pod's whole workload, because a pod that fails on a wrong value reports no secrets. */
   #passOnRequests(): void {
-    for (const workload of this.#workloads.all()) {
+    for (const { known: workload } of this.#workloads.all()) {
       if (!workload.pods.some(({ uid }) => this.#requestingPods.has(uid))) continue;
       this.#poller.request(workload.owner.namespace, polledPathsOf(workload));
     }
@@ -281,7 +283,9 @@ export class Reconciler implements Disposable {
     const share = new Set(this.#toResync.splice(0, Math.ceil(this.#toResync.length / ticksLeft)));
     const news = this.#poller.takeNews().union(this.#newsFromWriters);
     this.#newsFromWriters.clear();
-    return all.filter((one) => !one.isIdle() || share.has(one) || news.has(one.owner.namespace));
+    return all.filter(
+      (one) => !one.isIdle() || share.has(one) || news.has(one.known.owner.namespace),
+    );
   }
 
   /** Returns the workloads whose rollouts may start now. Only those are left in the state `due`. */
@@ -301,11 +305,11 @@ export class Reconciler implements Disposable {
       .all()
       .filter((workload) => statuses.has(workload) || workload.waitsForTurn())
       .map((workload) => {
-        const { owner, facts, revisions, pods, recordedSecrets, blocker } = workload;
         const status: WorkloadStatus = statuses.get(workload) ?? {
-          ...workload.status,
+          ...workload.known.status,
           progress: { state: 'due' },
         };
+        const { owner, facts, revisions, pods, recordedSecrets = [], blocker } = workload.known;
         return { workload, owner, facts, revisions, pods, recordedSecrets, blocker, status };
       });
     const decisions = pace(entries, this.#ramps.update(entries, clock.now()), clock.wallClock());
@@ -315,40 +319,29 @@ export class Reconciler implements Disposable {
     }
     return entries
       .map(({ workload }) => workload)
-      .filter(({ status }) => status.progress.state === 'due');
+      .filter(({ known }) => known.status.progress.state === 'due');
   }
 
   #evaluate(workload: TrackedWorkload): WorkloadStatus {
-    const now = this.#deps.clock.wallClock();
-    const previous = workload.revisions.at(-1);
-    workload.judgePods(this.#evidence, now);
-    if (workload.updateRevisions(this.#evidence.lookUp, now))
-      this.#recorder.markChanged(workload.owner.namespace);
-    const status = evaluate(workload, this.#evidence, now);
-    workload.outage = findOutage(workload, now);
-    workload.unchecked =
-      this.#poller.whyUnchecked(workload) ??
-      workload.pods.map((pod) => this.#realSecrets.whyUnchecked(pod)).find(Boolean);
-    const current = workload.revisions.at(-1);
-    if (current && current.hash !== previous?.hash)
-      this.#events.revisionChanged(workload, current, status.vault);
+    const { known } = workload;
+    const before = known.revisions;
+    const status = workload.evaluate(this.#evidence, this.#deps.clock.wallClock());
+    if (known.revisions !== before) this.#recorder.markChanged(known.owner.namespace);
+    const current = known.revisions.at(-1);
+    if (current && current.hash !== before.at(-1)?.hash)
+      this.#events.revisionChanged(known, current, status.vault);
     return status;
   }
 
   #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
-    const { progress: previous, hasCompleted } = workload.status;
-    const { state } = status.progress;
-    workload.status = status;
-    workload.isDirty = false;
-    if (isHeldUp(status.progress, workload.blocker))
-      workload.heldUpAt = this.#deps.clock.wallClock();
-    if (state === previous.state) return;
-    workload.lastTransitionAt = this.#deps.clock.wallClock();
+    const { known } = workload;
+    const { progress: previous, hasCompleted } = known.status;
+    workload.setStatus(status, this.#deps.clock.wallClock());
     const wasInProgress =
       previous.state === 'rolling' ||
       previous.state === 'stuck' ||
       (previous.state === 'waiting' && previous.reason === 'promotion');
-    const isComplete = state === 'current' && status.isComplete && workload.blocker === undefined;
-    if (wasInProgress && isComplete && !hasCompleted) this.#events.rolloutCompleted(workload);
+    const isComplete = status.progress.state === 'current' && status.isComplete && !known.blocker;
+    if (wasInProgress && isComplete && !hasCompleted) this.#events.rolloutCompleted(known);
   }
 }

@@ -106,7 +106,7 @@ export class Recorder {
   #isListDue(tracked: TrackedWorkloads, now: number): boolean {
     const ageMs = now - this.#listedAt;
     if (ageMs >= LIST_EVERY_MS) return true;
-    const needsRecord = ({ status, revisions }: TrackedWorkload) =>
+    const needsRecord = ({ known: { status, revisions } }: TrackedWorkload) =>
       revisions.length > 1 && (status.changes.length > 0 || status.progress.state === 'stuck');
     return ageMs >= this.#deps.intervalMs && tracked.all().some(needsRecord);
   }
@@ -155,7 +155,7 @@ export class Recorder {
       this.#pending.set(namespace, clock.now() + (isTemporary ? RETRY_MS : intervalMs));
       if (isTemporary) return;
       const refusal = explainRefusedRecord(error);
-      for (const workload of workloads.filter(({ revisions }) => revisions.length > 0))
+      for (const workload of workloads.filter(({ known }) => known.revisions.length > 0))
         workload.setRecordProblem({ reason: 'not-recorded', refusal });
     }
   }
@@ -165,13 +165,11 @@ export class Recorder {
 function fittingLines(workloads: readonly TrackedWorkload[]): string[] {
   let room = MAX_RECORD_BYTES - encodeExpiry(0).length;
   const runningFirst = workloads.toSorted(
-    (a, b) => Number(a.pods.length === 0) - Number(b.pods.length === 0),
+    (a, b) => Number(a.known.pods.length === 0) - Number(b.known.pods.length === 0),
   );
   return runningFirst.flatMap((workload) => {
-    const lines = encodeRevisions(
-      `${workload.owner.kind}/${workload.owner.name}`,
-      workload.revisions,
-    );
+    const { owner, revisions } = workload.known;
+    const lines = encodeRevisions(`${owner.kind}/${owner.name}`, revisions);
     const bytes = Buffer.byteLength(lines);
     workload.setRecordProblem(bytes > room ? { reason: 'record-full' } : undefined);
     if (bytes > room || bytes === 0) return [];

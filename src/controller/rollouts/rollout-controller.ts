@@ -10,11 +10,11 @@ import type { Limits } from '../disruption/limits.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import type { Correction } from './decide/workload-status.ts';
 import { grantedLeases, grantedNamedVersions, grantedVersions } from './granted-paths.ts';
+import type { KnownWorkload } from './known-workload.ts';
 import { RealSecrets } from './real-secrets.ts';
 import { type Memory, Reconciler, type ReconcilerDeps } from './reconciler.ts';
 import type { DecodedRolloutPod, RolloutPod } from './rollout-pod.ts';
 import { Schedule } from './schedule.ts';
-import type { TrackedWorkload } from './tracked-workload.ts';
 
 /**
  * Stores the pods whose workloads should be rolled out when a secret changes. Every controller does this, so that a new
@@ -34,12 +34,12 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   }
 
   /** Returns undefined unless this controller is the leader and has listed all pods. */
-  workloads(): readonly TrackedWorkload[] | undefined {
+  workloads(): readonly KnownWorkload[] | undefined {
     return this.work?.workloads();
   }
 
   /** Unlike `workloads`, this includes those that have no pod. */
-  workloadsWithOutage(): readonly TrackedWorkload[] {
+  workloadsWithOutage(): readonly KnownWorkload[] {
     return this.work?.workloadsWithOutage() ?? [];
   }
 

@@ -10,6 +10,7 @@ import type { ConfirmPods } from '../disruption/known-pods.ts';
 import { otherAddressOf, type Policy } from '../disruption/limits.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
+import type { KnownWorkload } from './known-workload.ts';
 import { explainRefusedPatch } from './report/refusals.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
@@ -27,7 +28,7 @@ interface StarterDeps extends Pick<PollerDeps, 'vault' | 'clock' | 'intervalMs'>
   readonly fetcher: Fetcher;
   /** Brings the workload's status up to date. */
   readonly evaluate: (workload: TrackedWorkload) => void;
-  readonly onStarted: (workload: TrackedWorkload, changes: readonly Change[]) => void;
+  readonly onStarted: (workload: KnownWorkload, changes: readonly Change[]) => void;
 }
 
 /**
@@ -52,7 +53,7 @@ export class Starter {
    */
   async startAll(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
     if (due.length === 0) return;
-    const pathsOf = ({ status, pods }: TrackedWorkload) => [
+    const pathsOf = ({ known: { status, pods } }: TrackedWorkload) => [
       ...status.changes.flatMap(({ metadataPath }) => metadataPath ?? []),
       ...namedPathsOf(pods),
     ];
@@ -65,7 +66,7 @@ export class Starter {
     const start = async (workload: TrackedWorkload) => {
       const path = pathsOf(workload).find((one) => unread.includes(one));
       const isOutage =
-        failure?.retryable || (failure?.kind === 'denied' && workload.pods.some(needsPush));
+        failure?.retryable || (failure?.kind === 'denied' && workload.known.pods.some(needsPush));
       const error = isOutage ? failure.detail : path && `no current answer for ${path}`;
       if (error === undefined) await this.#start(workload, signal);
       else this.#awaitVault(workload, error);
@@ -80,18 +81,19 @@ export class Starter {
 
   async #start(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
     const { kube, clock, intervalMs, term, fetcher, onStarted } = this.#deps;
-    const { owner, status: paced } = workload;
+    const { known } = workload;
+    const { owner, status: paced } = known;
 
     // The workload may have changed since it was last fetched, so check that the rollout is still needed.
-    if (!(await fetcher.fetch(workload, signal)) || workload.facts === undefined) return;
-    const unread = await this.#recheckLeases(workload, signal);
+    if (!(await fetcher.fetch(workload, signal)) || known.facts === undefined) return;
+    const unread = await this.#recheckLeases(known, signal);
     if (unread !== undefined) return this.#awaitVault(workload, `no current answer for ${unread}`);
     this.#deps.evaluate(workload);
-    const { progress, changes, isReady } = workload.status;
+    const { progress, changes, isReady } = known.status;
     if (progress.state !== 'due') return;
     // A newer change needs a turn of its own.
     if (!changes.every(({ id }) => paced.changes.some((one) => one.id === id))) return;
-    const otherAddress = await this.#findOtherAddress(workload);
+    const otherAddress = await this.#findOtherAddress(known);
     if (otherAddress) return this.#backOff(workload, otherAddress, intervalMs);
 
     try {
@@ -99,11 +101,11 @@ export class Starter {
       if (!(await isGuarded(kube, owner, signal))) {
         return this.#backOff(workload, { state: 'outdated', reason: 'unguarded' }, intervalMs);
       }
-      if (await this.#wouldStopUnconfirmedPod(workload, signal))
+      if (await this.#wouldStopUnconfirmedPod(known, signal))
         return this.#backOff(workload, { state: 'waiting', reason: 'stale-watch' }, RETRY_MS);
       if (!term.isValid(clock.now())) return;
       const versionsAnnotation = formatVersionsAnnotation(changes, isReady);
-      const desired = { resourceVersion: workload.facts.resourceVersion, versionsAnnotation };
+      const desired = { resourceVersion: known.facts.resourceVersion, versionsAnnotation };
       const patched = await patchVersionsAnnotation(kube, owner, desired, signal);
       workload.setPatched(patched, changes, clock.wallClock());
     } catch (error) {
@@ -116,7 +118,7 @@ export class Starter {
     }
 
     this.#backOffAfterPatch(workload);
-    onStarted(workload, changes);
+    onStarted(known, changes);
   }
 
   /**
@@ -124,7 +126,7 @@ export class Starter {
    * have been listed after that value was seen. Returns a path for which that has failed.
    */
   async #recheckLeases(
-    { facts, status, pods }: TrackedWorkload,
+    { facts, status, pods }: KnownWorkload,
     signal: AbortSignal,
   ): Promise<string | undefined> {
     if (facts?.maxUnavailable === 0 || status.changes.every(isRotation)) return undefined;
@@ -135,7 +137,7 @@ export class Starter {
   }
 
   /** This also holds a rollout that would stop no pod first, because its stuck pod would cast suspicion on a good value. */
-  async #findOtherAddress({ pods, facts, backoff }: TrackedWorkload): Promise<Progress | false> {
+  async #findOtherAddress({ pods, facts, backoff }: KnownWorkload): Promise<Progress | false> {
     const pod = pods.at(-1);
     const address = pod && (await otherAddressOf(this.#deps.policy, pod, facts).catch(asKubeError));
     if (!isKubeError(address))
@@ -146,7 +148,7 @@ export class Starter {
   }
 
   async #wouldStopUnconfirmedPod(
-    { owner: { namespace }, facts, pods }: TrackedWorkload,
+    { owner: { namespace }, facts, pods }: KnownWorkload,
     signal: AbortSignal,
   ): Promise<boolean> {
     if (!facts?.maxUnavailable) return false;
@@ -162,10 +164,8 @@ export class Starter {
    * must have removed the annotation. An operator that owns the workload would do so every time.
    */
   #backOffAfterPatch(workload: TrackedWorkload): void {
-    const { rateLimiter, facts } = workload;
-    const now = this.#deps.clock.now();
-    rateLimiter.take(now);
-    const throttledMs = rateLimiter.allowsAt(now) - now;
+    const { facts, status } = workload.known;
+    const throttledMs = workload.countRollout(this.#deps.clock.now());
     if (throttledMs > 0) {
       this.#backOff(workload, { state: 'outdated', reason: 'too-often' }, throttledMs);
     } else if (facts?.controlledBy !== undefined) {
@@ -175,20 +175,14 @@ export class Starter {
         Infinity,
       );
     } else {
-      const hasRealSecret = workload.status.changes.some(({ kind }) => kind === 'secret');
+      const hasRealSecret = status.changes.some(({ kind }) => kind === 'secret');
       const reason = hasRealSecret ? 'secret-undone' : 'undone';
       this.#backOff(workload, { state: 'outdated', reason }, RETRY_AFTER_UNDO_MS);
     }
   }
 
-  /**
-   * Starts no rollout of the workload for `delayMs`, and shows `progress` if one is due in that time.
-   * A newer change does not have to wait, unless the workload has had too many rollouts.
-   */
   #backOff(workload: TrackedWorkload, progress: Progress, delayMs: number): void {
-    const isThrottled = progress.state === 'outdated' && progress.reason === 'too-often';
-    const changeIds = isThrottled ? undefined : workload.status.changes.map(({ id }) => id);
-    workload.backoff = { changeIds, progress, retryAt: this.#deps.clock.wallClock() + delayMs };
+    workload.backOff(progress, this.#deps.clock.wallClock() + delayMs);
     this.#deps.evaluate(workload);
   }
 }

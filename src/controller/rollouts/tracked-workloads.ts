@@ -2,8 +2,8 @@ import { roundRobin } from '../../shared/base/round-robin.ts';
 import { type Owner, ownerKey } from '../../shared/kube/owner.ts';
 import type { RevisionRecord } from '../../shared/wire/revision-record.ts';
 import { mayBeRolling, mayHaveFailed } from './decide/pacing.ts';
-import { MAX_REVISIONS } from './decide/revisions.ts';
-import { type GrantSettings, grantedInRecord } from './granted-paths.ts';
+import type { GrantSettings } from './granted-paths.ts';
+import type { KnownWorkload } from './known-workload.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import { TrackedWorkload } from './tracked-workload.ts';
 
@@ -45,7 +45,7 @@ export class TrackedWorkloads {
     for (const [namespace, { workloads }] of records) {
       for (const [key, revisions] of workloads) {
         const [kind = '', name = ''] = key.split('/');
-        this.#getOrAdd({ namespace, kind, name }, now).revisions = revisions.slice(-MAX_REVISIONS);
+        this.#getOrAdd({ namespace, kind, name }, now).restore(revisions);
       }
     }
   }
@@ -59,19 +59,15 @@ export class TrackedWorkloads {
   ): void {
     const podsByWorkload = Map.groupBy(pods, ({ owner }) => this.#getOrAdd(owner, now));
     for (const workload of this.inNamespace(namespace)) {
-      const { owner, revisions } = workload;
+      const { owner, revisions } = workload.known;
       const own = podsByWorkload.get(workload) ?? [];
       if (own.length === 0 && revisions.length === 0) {
         this.#workloads.delete(ownerKey(owner));
         this.#onDrop(workload);
       }
-      workload.setPods(own, now);
-      const worked = revisions.findLast(({ hasWorked }) => hasWorked);
-      const hasReport = own.some(({ held }) => held?.report !== undefined);
-      workload.recordedSecrets =
-        worked && !hasReport ? grantedInRecord(settings, namespace, worked) : [];
+      workload.setPods(own, settings, now);
     }
-    const kept = this.inNamespace(namespace).filter(({ owner }) => this.get(owner));
+    const kept = this.inNamespace(namespace).filter(({ known }) => this.get(known.owner));
     if (kept.length > 0) this.#byNamespace.set(namespace, kept);
     else this.#byNamespace.delete(namespace);
   }
@@ -84,16 +80,16 @@ export class TrackedWorkloads {
     const { min, max } = FETCHES_PER_SECOND;
     const rate = Math.min(max, Math.max(min, Math.ceil(this.#workloads.size / 60)));
     // A workload that an earlier leader has recorded as good is less urgent than one that is new or has changed.
-    const canWait = (one: TrackedWorkload) =>
+    const canWait = (one: KnownWorkload) =>
       one.facts === undefined && !mayHaveFailed(one.revisions) && !mayBeRolling(one);
-    const sortKey = (one: TrackedWorkload) => one.fetchedAt ?? (canWait(one) ? -1 : -2);
+    const sortKey = ({ known }: TrackedWorkload) => known.fetchedAt ?? (canWait(known) ? -1 : -2);
     const due = this.all().filter((workload) => workload.needsFetch(now, intervalMs));
-    const groupOf = ({ status, deadlines }: TrackedWorkload) =>
+    const groupOf = ({ known: { status, deadlines } }: TrackedWorkload) =>
       status.progress.state === 'current' && deadlines.size === 0 ? 'current' : 'others';
     due.sort((a, b) => sortKey(a) - sortKey(b));
     const { current = [], others = [] } = Object.groupBy(due, groupOf);
     const candidates = [others, current].flatMap((group) =>
-      roundRobin(group, ({ owner }) => owner.namespace, rate),
+      roundRobin(group, ({ known }) => known.owner.namespace, rate),
     );
     return roundRobin(candidates, groupOf, rate);
   }

@@ -6,7 +6,7 @@
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { isPatchedSince } from '../workload-facts.ts';
-import { differingVersions, isGood, STUCK_AFTER_MS } from './revisions.ts';
+import { differingVersions, isGood, recordedTimeToStart, STUCK_AFTER_MS } from './revisions.ts';
 import type { ObservedWorkload } from './situation.ts';
 
 /** The time without a ready pod that a rollout causes. A workload with a single pod has one in most rollouts. */
@@ -33,12 +33,13 @@ export function findOutage(workload: ObservedWorkload, now: number): Outage | un
 }
 
 export function findInterruption(
-  { pods: all, facts, revisions, blocker, startMs }: ObservedWorkload,
+  { pods: all, facts, revisions, blocker }: ObservedWorkload,
   now: number,
 ): Interruption | undefined {
   if (!facts?.desiredPods || blocker?.reason === 'no-workload') return undefined;
   const pods = all.filter(({ isTerminating }) => !isTerminating);
   if (pods.some((pod) => pod.isReady && !isCrashing(pod, now))) return undefined;
+  const startMs = recordedTimeToStart(revisions, all);
   // The record lacks a failure that began only after the template had changed again.
   const failed = pods.filter((pod) => hasFailed(pod, startMs, now));
   const lastGood = revisions.findLast(
@@ -69,14 +70,15 @@ export function findInterruption(
 
 function whyStillDown(
   { pod, revision }: Interruption,
-  { facts, startMs }: ObservedWorkload,
+  { facts, revisions, pods }: ObservedWorkload,
   now: number,
 ): Outage['reason'] | undefined {
   if (pod === undefined) {
     const stoppedAt = (facts?.patchedAt ?? 0) + (facts?.gracePeriodMs ?? 0);
     return stoppedAt + START_WITHIN_MS <= now ? 'no-new-pod' : undefined;
   }
-  if (revision?.hasFailed || hasFailed(pod, startMs, now)) return 'pod-unready';
+  if (revision?.hasFailed || hasFailed(pod, recordedTimeToStart(revisions, pods), now))
+    return 'pod-unready';
   // With its secrets, a pod may still have to pull a large image, or to run a migration.
   if (now < pod.createdAt + (pod.held ? STUCK_AFTER_MS : START_WITHIN_MS)) return undefined;
   return pod.tryingSince === undefined ? 'pod-not-running' : 'pod-unready';

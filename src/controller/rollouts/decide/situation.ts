@@ -10,7 +10,13 @@ import { type SecretUser, viewOfVault } from '../vault-view.ts';
 import { annotationLines, type Change } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workload-facts.ts';
 import { changesFor, mergeChanges } from './changes.ts';
-import { currentRevision, differingVersions, lastGoodRevision, presentPods } from './revisions.ts';
+import {
+  currentRevision,
+  differingVersions,
+  lastGoodRevision,
+  presentPods,
+  recordedTimeToStart,
+} from './revisions.ts';
 import type { Comparison, Progress, WorkloadStatus } from './workload-status.ts';
 
 export interface RolloutLimits extends Partial<Limits> {
@@ -40,19 +46,20 @@ export interface ObservedWorkload extends SecretUser {
   readonly templateChangedAt: number | undefined;
   /** When a pod or a setting last held the rollout up, in milliseconds since the Unix epoch. */
   readonly heldUpAt: number | undefined;
+  /** Oldest first. */
   readonly revisions: readonly Revision[];
   readonly blocker: Blocker | undefined;
   readonly backoff: Backoff | undefined;
   /** Undefined unless a rollout has had its turn, and would stop pods first. */
   readonly limits: RolloutLimits | undefined;
-  /** How long a new pod may stay unready, going by the pods that were ready last. */
-  readonly startMs: number;
 }
 
 /** Its `pods` lack those that are only terminating. */
 export interface Situation
   extends ObservedWorkload,
     Pick<WorkloadStatus, 'changes' | 'vault' | 'versionsAnnotation' | 'comparison'> {
+  /** How long a new pod may stay unready, going by the pods that were ready last. */
+  readonly startMs: number;
   /** With the terminating ones. */
   readonly allPods: readonly RolloutPod[];
   readonly current: Revision | undefined;
@@ -88,7 +95,7 @@ export function situationOf(
   return {
     ...workload,
     pods,
-    startMs: workload.startMs,
+    startMs: recordedTimeToStart(revisions, workload.pods),
     allPods: workload.pods,
     current,
     newPods: pods.filter(isNew),

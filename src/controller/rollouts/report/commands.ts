@@ -6,7 +6,7 @@ import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { displayPath } from '../../../shared/wire/versions.ts';
 import { isReady } from '../../pods/replica.ts';
 import { differingVersions, isGood } from '../decide/revisions.ts';
-import type { TrackedWorkload } from '../tracked-workload.ts';
+import type { KnownWorkload } from '../known-workload.ts';
 import { isRotation, versionsIn } from '../versions-annotation.ts';
 import {
   argoCommandFor,
@@ -17,7 +17,7 @@ import {
 import { fixSecret, restoreSecret } from './vault-commands.ts';
 import { goBack, thenDeleteKeptPods } from './way-back.ts';
 
-export function circumstancesOf(workload: TrackedWorkload, setup?: KnownSetup): Circumstances {
+export function circumstancesOf(workload: KnownWorkload, setup?: KnownSetup): Circumstances {
   const { owner, facts, status, pods } = workload;
   const inGit = facts?.syncedBy ? ' (if Git says paused: true, remove that instead)' : '';
   const { resume, follow } = commandsOfKind(owner);
@@ -45,14 +45,14 @@ export function circumstancesOf(workload: TrackedWorkload, setup?: KnownSetup): 
   };
 }
 
-export function restartCommand({ owner, facts }: TrackedWorkload): string {
+export function restartCommand({ owner, facts }: KnownWorkload): string {
   // Flux would remove the annotation of a plain restart, which is another rollout.
   const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
   return commandsOfKind(owner).restart + manager;
 }
 
 /** If a single secret is in question, the advice has the command that returns to the version that has worked last. */
-function fixSuspect({ status, revisions, pods }: TrackedWorkload): Remedy {
+function fixSuspect({ status, revisions, pods }: KnownWorkload): Remedy {
   const { progress, comparison, changes, vault } = status;
   const [suspects, proven] =
     progress.state === 'stuck'

@@ -14,14 +14,14 @@ import { ownerKey } from '../../../shared/kube/owner.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { differingVersions, hasFailedWith } from '../decide/revisions.ts';
-import type { TrackedWorkload } from '../tracked-workload.ts';
+import type { KnownWorkload } from '../known-workload.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
 import { describeChanges, problemsOf, type WorkloadProblem } from './problems.ts';
 import { fixSecret } from './vault-commands.ts';
 
 interface Subject extends Ticket {
-  readonly workload: TrackedWorkload;
+  readonly workload: KnownWorkload;
 }
 
 /** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
@@ -48,7 +48,7 @@ export class EventReporter {
     this.#setup = setup;
   }
 
-  rolloutStarted(workload: TrackedWorkload, changes: readonly Change[]): void {
+  rolloutStarted(workload: KnownWorkload, changes: readonly Change[]): void {
     const cause = describeCause(workload, changes);
     this.#deps.logger.info(logFields(workload), `started a rollout, because ${cause}`);
     const topic = changes.map(({ id }) => id).join();
@@ -56,7 +56,7 @@ export class EventReporter {
     this.#write(workload, 'VaultRolloutStarted', topic, message);
   }
 
-  rolloutCompleted(workload: TrackedWorkload): void {
+  rolloutCompleted(workload: KnownWorkload): void {
     this.#deps.logger.info(logFields(workload), 'the rollout is complete');
     const topic = workload.status.versionsAnnotation;
     const message = 'The rollout is complete: all pods are replaced and ready';
@@ -64,7 +64,7 @@ export class EventReporter {
   }
 
   /** Someone who undoes a rollout expects the earlier value, and has to learn if the pods don't get it. */
-  revisionChanged(workload: TrackedWorkload, current: Revision, vault: VaultView): void {
+  revisionChanged(workload: KnownWorkload, current: Revision, vault: VaultView): void {
     const [retired] = differingVersions(current.versions, current.pins);
     const kept = current.pins.find(({ path }) => path === retired?.path);
     if (retired === undefined || kept === undefined || !vault.has(kept.path)) return;
@@ -76,7 +76,7 @@ export class EventReporter {
   }
 
   /** Call this once a second. Only these workloads get a warning, and the rate limit may leave it for a later call. */
-  writeWarnings(workloads: readonly TrackedWorkload[], now: number): void {
+  writeWarnings(workloads: readonly KnownWorkload[], now: number): void {
     for (const workload of workloads) {
       const warnings = problemsOf(workload, this.#setup).filter((one) => one.eventReason);
       this.#warnings.update(subjectOf(workload), warnings, now);
@@ -85,7 +85,7 @@ export class EventReporter {
     this.#warnings.reportDue(now, ({ workload }) => upToDate.has(workload));
   }
 
-  forget(workload: TrackedWorkload): void {
+  forget(workload: KnownWorkload): void {
     this.#warnings.forget(subjectOf(workload).uid);
   }
 
@@ -94,7 +94,7 @@ export class EventReporter {
    * @param topic a deduplication key: reports with the same object, reason and topic are counted in one Event
    */
   #write(
-    { owner, facts: fetchedWorkload, pods: [firstPod] }: TrackedWorkload,
+    { owner, facts: fetchedWorkload, pods: [firstPod] }: KnownWorkload,
     reason: EventReason,
     topic: string,
     message: string,
@@ -107,20 +107,20 @@ export class EventReporter {
   }
 }
 
-function subjectOf(workload: TrackedWorkload): Subject {
+function subjectOf(workload: KnownWorkload): Subject {
   const { owner } = workload;
   return { namespace: owner.namespace, role: '', uid: ownerKey(owner), workload };
 }
 
 /** A command that is cut short could do harm, so a remedy that is too long for an Event is left to `status`. */
-function eventText({ owner }: TrackedWorkload, explanation: Explanation): string {
+function eventText({ owner }: KnownWorkload, explanation: Explanation): string {
   const text = inSentences(explanation);
   if (text.length <= MAX_MESSAGE_LENGTH) return text;
   const status = runnable(`kubernetes-vault status --filter namespace:${owner.namespace}`);
   return inSentences({ ...explanation, remedy: forPlatform`to see what to do, run ${status}` });
 }
 
-function logFields({ owner: { namespace, kind, name } }: TrackedWorkload) {
+function logFields({ owner: { namespace, kind, name } }: KnownWorkload) {
   return { workload: sanitize(`${namespace}/${name}`), kind: sanitize(kind) };
 }
 
@@ -128,7 +128,7 @@ function logFields({ owner: { namespace, kind, name } }: TrackedWorkload) {
  * A version that is held back starts no rollout, so it is named apart from the cause. It may also have been corrected
  * since the leader's last poll, in which case the new pods read the correction.
  */
-function describeCause({ revisions }: TrackedWorkload, changes: readonly Change[]): string {
+function describeCause({ revisions }: KnownWorkload, changes: readonly Change[]): string {
   const failed = changes.filter((change) => revisions.some((one) => hasFailedWith(one, [change])));
   const causes = changes.filter((change) => !failed.includes(change));
   const { name, secret } = failed[0] ?? {};

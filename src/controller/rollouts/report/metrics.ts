@@ -5,8 +5,8 @@ import {
 } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { WORKLOAD_STATES } from '../../../shared/wire/problems/workloads.ts';
+import type { KnownWorkload } from '../known-workload.ts';
 import type { RolloutController } from '../rollout-controller.ts';
-import type { TrackedWorkload } from '../tracked-workload.ts';
 import { restartCommand } from './commands.ts';
 import { outageLabels, workloadLabel } from './outage-labels.ts';
 import { problemsOf } from './problems.ts';
@@ -42,10 +42,7 @@ export function registerRolloutMetrics(
   });
 }
 
-function countOutages(
-  { outages }: Metrics['rollouts'],
-  workloads: readonly TrackedWorkload[],
-): void {
+function countOutages({ outages }: Metrics['rollouts'], workloads: readonly KnownWorkload[]): void {
   outages.reset();
   for (const [index, workload] of inTurns(workloads).entries()) {
     const outage = index < MAX_NAMED_WORKLOADS && workload.outage;
@@ -57,7 +54,7 @@ function countOutages(
   }
 }
 
-function countHeld({ held }: Metrics['rollouts'], workloads: readonly TrackedWorkload[]): void {
+function countHeld({ held }: Metrics['rollouts'], workloads: readonly KnownWorkload[]): void {
   held.reset();
   // Those that lack more than the halted version are the first to be named.
   const halted = workloads
@@ -73,17 +70,17 @@ function countHeld({ held }: Metrics['rollouts'], workloads: readonly TrackedWor
   }
 }
 
-function haltedSecrets({ status: { progress } }: TrackedWorkload): string | undefined {
+function haltedSecrets({ status: { progress } }: KnownWorkload): string | undefined {
   return progress.state === 'outdated' && progress.reason === 'halted'
     ? progress.secrets
     : undefined;
 }
 
 /** The namespaces take turns, so that one tenant can't use up the time series that have names. */
-function inTurns(workloads: readonly TrackedWorkload[]): TrackedWorkload[] {
+function inTurns(workloads: readonly KnownWorkload[]): KnownWorkload[] {
   return roundRobin(workloads, ({ owner }) => owner.namespace);
 }
 
-function namesOf({ owner }: TrackedWorkload): Record<'app_namespace' | 'workload', string> {
+function namesOf({ owner }: KnownWorkload): Record<'app_namespace' | 'workload', string> {
   return { app_namespace: owner.namespace, workload: workloadLabel(owner) };
 }

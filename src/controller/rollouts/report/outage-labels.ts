@@ -6,8 +6,8 @@ import { displayPath } from '../../../shared/wire/versions.ts';
 import type { Outage } from '../decide/outage.ts';
 import { differingVersions } from '../decide/revisions.ts';
 import type { GrantedVersion } from '../granted-paths.ts';
+import type { KnownWorkload } from '../known-workload.ts';
 import { listed } from '../listed.ts';
-import type { TrackedWorkload } from '../tracked-workload.ts';
 import { secretsOf } from '../vault-view.ts';
 import { annotationLines, realSecretsIn } from '../versions-annotation.ts';
 import { deletePodCommand } from './kubectl-commands.ts';
@@ -18,7 +18,7 @@ const MAX_SECRETS_IN_COMMAND = 3;
 const MAX_SECRET_NAME = 63 + 1 + 253;
 
 export function outageLabels(
-  workload: TrackedWorkload,
+  workload: KnownWorkload,
   outage: Outage,
 ): Record<'secret' | 'reason' | 'command' | 'check', string> {
   const { owner, status } = workload;
@@ -45,7 +45,7 @@ function replacedVersions({ revision, lastGood }: Outage): RecordedVersion[] {
 }
 
 /** A tenant can write both the annotation and the record, so they only select among the paths granted to its namespace. */
-function changedSecrets(workload: TrackedWorkload, outage: Outage): string[] {
+function changedSecrets(workload: KnownWorkload, outage: Outage): string[] {
   const annotation = (outage.pod ?? workload.status).versionsAnnotation;
   const lists = (start: string) => annotationLines(annotation).some((one) => one.startsWith(start));
   const replaced = replacedVersions(outage);
@@ -64,7 +64,7 @@ function changedSecrets(workload: TrackedWorkload, outage: Outage): string[] {
 
 /** Undefined unless each of the changed secrets can be rolled back. */
 function rollbackLabels(
-  { pods, status: { vault } }: TrackedWorkload,
+  { pods, status: { vault } }: KnownWorkload,
   outage: Outage,
 ): Record<'command' | 'check', string> | undefined {
   const replaced = replacedVersions(outage);

@@ -12,9 +12,9 @@ import {
   type WorkloadState,
 } from '../../../shared/wire/problems/workloads.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
+import type { KnownWorkload } from '../known-workload.ts';
 import { listed } from '../listed.ts';
 import { awaitsSecrets } from '../rollout-pod.ts';
-import type { TrackedWorkload } from '../tracked-workload.ts';
 import { type Change, realSecretsIn } from '../versions-annotation.ts';
 import { circumstancesOf } from './commands.ts';
 import { wasStuckBeforeRelease } from './way-back.ts';
@@ -34,7 +34,7 @@ type Words = Explanation & Partial<Pick<WorkloadProblem, 'eventTopic'>>;
  * the workload is up to date and a change of any of its secrets would start a rollout.
  * @param setup undefined without namespace roles
  */
-export function problemsOf(workload: TrackedWorkload, setup?: KnownSetup): WorkloadProblem[] {
+export function problemsOf(workload: KnownWorkload, setup?: KnownSetup): WorkloadProblem[] {
   const symptoms = symptomsOf(workload);
   if (symptoms.length === 0) return [];
   const circumstances = circumstancesOf(workload, setup);
@@ -63,7 +63,7 @@ export function problemsOf(workload: TrackedWorkload, setup?: KnownSetup): Workl
   });
 }
 
-export function workloadNameOf({ owner, pods }: TrackedWorkload): Subject {
+export function workloadNameOf({ owner, pods }: KnownWorkload): Subject {
   // An unknown kind keeps its API group, which tells it from a built-in namesake.
   const name = sanitize(`${owner.kind.toLowerCase()}/${owner.name}`);
   return { namespace: owner.namespace, name, role: pods[0]?.role ?? '' };
@@ -79,7 +79,7 @@ function symptomsOf({
   blocker,
   recordProblem,
   unchecked,
-}: TrackedWorkload): SymptomWithState[] {
+}: KnownWorkload): SymptomWithState[] {
   const { progress } = status;
   const warnings = [
     progress.state === 'current' && blocker,
@@ -95,7 +95,7 @@ function symptomsOf({
 function inContext(
   { message, remedy }: Explanation,
   { state, reason }: SymptomWithState,
-  workload: TrackedWorkload,
+  workload: KnownWorkload,
   circumstances: Circumstances,
 ): Words {
   const changes = describeChanges(workload.status.changes);
@@ -125,7 +125,7 @@ function inContext(
 /** Adds whether the secrets or the release are new in the failing revision, and the way back. */
 function withSuspect(
   stuck: Explanation,
-  workload: TrackedWorkload,
+  workload: KnownWorkload,
   { goBack, thenDeleteKeptPods, fixSecret, restart }: Circumstances,
 ): Words {
   const { comparison, versionsAnnotation } = workload.status;

@@ -5,9 +5,9 @@ import type { Owner } from '../../../shared/kube/owner.ts';
 import { includesVersion, type Revision } from '../../../shared/wire/revision-record.ts';
 import { MAX_PODS_TO_DELETE } from '../decide/ongoing-rollout.ts';
 import { currentRevision, differingVersions, isAborted } from '../decide/revisions.ts';
+import type { KnownWorkload } from '../known-workload.ts';
 import { isLost } from '../kv-metadata.ts';
 import type { RolloutPod } from '../rollout-pod.ts';
-import type { TrackedWorkload } from '../tracked-workload.ts';
 import {
   argoCommandFor,
   commandsOfKind,
@@ -16,7 +16,7 @@ import {
 } from './kubectl-commands.ts';
 
 /** Says how to return to the last good revision. Undefined if there is no way back. */
-export function goBack(workload: TrackedWorkload): Remedy | undefined {
+export function goBack(workload: KnownWorkload): Remedy | undefined {
   const lastGood = workload.status.comparison?.lastGood;
   const revert = lastGood && revertTemplate(workload, lastGood);
   if (!revert || !hasFailedAfterPromotion(workload)) return revert;
@@ -24,7 +24,7 @@ export function goBack(workload: TrackedWorkload): Remedy | undefined {
 }
 
 /** The replacement of a StatefulSet's pod has the same name, so someone who reads this late has to check first. */
-export function thenDeleteKeptPods(workload: TrackedWorkload): Remedy {
+export function thenDeleteKeptPods(workload: KnownWorkload): Remedy {
   const kept = keptPods(workload, workload.status.comparison?.lastGood);
   if (kept.length === 0) return '';
   const command = runnable(deletePodCommand(kept, workload.owner));
@@ -33,7 +33,7 @@ export function thenDeleteKeptPods(workload: TrackedWorkload): Remedy {
 }
 
 /** Returns all commands that lead back to a revision, in their order. `undo` is the result of `undoCommand`. */
-export function stepsAround(undo: string, workload: TrackedWorkload, revision: Revision): string[] {
+export function stepsAround(undo: string, workload: KnownWorkload, revision: Revision): string[] {
   const { owner, facts } = workload;
   const kept = keptPods(workload, revision);
   return [
@@ -47,7 +47,7 @@ export function stepsAround(undo: string, workload: TrackedWorkload, revision: R
 
 /** An ordered StatefulSet replaces no pod while one is not ready, not even that pod itself. Returns the names of those pods. */
 function keptPods(
-  { facts, pods, revisions }: TrackedWorkload,
+  { facts, pods, revisions }: KnownWorkload,
   target: Revision | undefined,
 ): string[] {
   if (!facts?.isOrdered) return [];
@@ -63,12 +63,12 @@ function keptPods(
 }
 
 /** Argo skips a Rollout's pauses on the way to its stable revision, but not on the way from it. */
-function hasFailedAfterPromotion({ revisions, facts }: TrackedWorkload): boolean {
+function hasFailedAfterPromotion({ revisions, facts }: KnownWorkload): boolean {
   const current = currentRevision(revisions, facts);
   return current?.hasFailed === true && current.hash === facts?.argo?.stableRevision;
 }
 
-function revertTemplate(workload: TrackedWorkload, lastGood: Revision): Remedy | undefined {
+function revertTemplate(workload: KnownWorkload, lastGood: Revision): Remedy | undefined {
   const tool = toolThatReverts(workload, lastGood);
   if (tool) {
     // Argo CD's Rollback changes the release without a commit.
@@ -83,19 +83,19 @@ function revertTemplate(workload: TrackedWorkload, lastGood: Revision): Remedy |
 }
 
 /** Whether the last good release has had the suspected versions too, and has not worked with them. */
-export function wasStuckBeforeRelease({ revisions, status }: TrackedWorkload): boolean {
+export function wasStuckBeforeRelease({ revisions, status }: KnownWorkload): boolean {
   const { lastGood, secrets = [] } = status.comparison ?? {};
   const hasSuspects = ({ release, versions }: Revision) =>
     release === lastGood?.release && secrets.every((one) => includesVersion(versions, one));
   return status.progress.state === 'stuck' && secrets.length > 0 && revisions.some(hasSuspects);
 }
 
-function toolThatReverts({ facts }: TrackedWorkload, { release }: Revision): string | undefined {
+function toolThatReverts({ facts }: KnownWorkload, { release }: Revision): string | undefined {
   return release === facts?.release ? undefined : facts?.syncedBy;
 }
 
 /** Returns the command that goes back to a revision, unless that would not last, or would change nothing for the pods. */
-export function undoCommand(workload: TrackedWorkload, revision: Revision): string | undefined {
+export function undoCommand(workload: KnownWorkload, revision: Revision): string | undefined {
   const { owner, revisions, facts, status } = workload;
   if (toolThatReverts(workload, revision)) return undefined;
   const current = currentRevision(revisions, facts);

@@ -4,9 +4,9 @@ import type { RecordedVersion, Revision } from '../../../shared/wire/revision-re
 import { isSameVersion } from '../../../shared/wire/versions.ts';
 import { isReady } from '../../pods/replica.ts';
 import { currentRevision, isGood, lastGoodRevision } from '../../rollouts/decide/revisions.ts';
+import type { KnownWorkload } from '../../rollouts/known-workload.ts';
 import { workloadNameOf } from '../../rollouts/report/problems.ts';
 import { stepsAround, undoCommand } from '../../rollouts/report/way-back.ts';
-import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
 import { matches } from './workloads.ts';
 
@@ -18,7 +18,7 @@ const MAX_VERSIONS = 4;
  * @param obsoletePods by UID
  */
 export function listRevisions(
-  all: readonly TrackedWorkload[],
+  all: readonly KnownWorkload[],
   filter: PodFilter,
   obsoletePods: ReadonlyMap<string, unknown> = new Map(),
 ): RevisionList {
@@ -42,18 +42,18 @@ export function listRevisions(
   };
 }
 
-function isFailing({ revisions, facts }: TrackedWorkload): boolean {
+function isFailing({ revisions, facts }: KnownWorkload): boolean {
   return currentRevision(revisions, facts)?.hasFailed === true;
 }
 
-function isHealthy({ revisions, facts, pods }: TrackedWorkload): boolean {
+function isHealthy({ revisions, facts, pods }: KnownWorkload): boolean {
   const current = currentRevision(revisions, facts);
   if (current === undefined || !isGood(current)) return false;
   return pods.filter((pod) => pod.revision === current.hash && !pod.isTerminating).every(isReady);
 }
 
 function revisionsOf(
-  workload: TrackedWorkload,
+  workload: KnownWorkload,
   obsoletePods: ReadonlyMap<string, unknown>,
 ): WorkloadRevisions {
   const { revisions, facts } = workload;
@@ -105,7 +105,7 @@ function revisionsOf(
 }
 
 function compare(
-  { status }: TrackedWorkload,
+  { status }: KnownWorkload,
   current: Revision,
   earlier: Revision,
 ): { secrets: Difference; release: Difference } {

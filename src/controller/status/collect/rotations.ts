@@ -1,7 +1,7 @@
 /** When the leases and certificates of workloads that ask for rollouts are rotated next, and when they would end. */
 import { lifeOf } from '../../pods/verdict.ts';
+import type { KnownWorkload } from '../../rollouts/known-workload.ts';
 import { workloadNameOf } from '../../rollouts/report/problems.ts';
-import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import { type PodFilter, type RotationList, timeText } from '../status.ts';
 import { matches } from './workloads.ts';
 
@@ -9,7 +9,7 @@ const MAX_WORKLOADS = 10;
 
 /** @param now milliseconds since the Unix epoch */
 export function listRotations(
-  all: readonly TrackedWorkload[],
+  all: readonly KnownWorkload[],
   filter: PodFilter,
   now: number,
 ): RotationList {

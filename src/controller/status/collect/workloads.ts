@@ -2,18 +2,18 @@
 
 import type { Problem } from '../../../shared/wire/problems/problem.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
+import type { KnownWorkload } from '../../rollouts/known-workload.ts';
 import { problemsOf, workloadNameOf } from '../../rollouts/report/problems.ts';
-import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { PodFilter, Status } from '../status.ts';
 import { groupPods } from './groups.ts';
 
-export function listWorkloads(all: readonly TrackedWorkload[], setup?: KnownSetup): Problem[] {
+export function listWorkloads(all: readonly KnownWorkload[], setup?: KnownSetup): Problem[] {
   return all.flatMap((workload) => problemsOf(workload, setup));
 }
 
 /** Each change has a group of its own, and only some groups are shown, so the queue is counted separately. */
 export function groupWorkloads(
-  all: readonly TrackedWorkload[],
+  all: readonly KnownWorkload[],
   filter: PodFilter,
   setup?: KnownSetup,
 ): NonNullable<Status['rollouts']> {
@@ -26,7 +26,7 @@ export function groupWorkloads(
 }
 
 /** A filter that names a pod also selects its workload, because an outdated secret shows only there. */
-export function matches(workload: TrackedWorkload, filter: PodFilter): boolean {
+export function matches(workload: KnownWorkload, filter: PodFilter): boolean {
   const subject = workloadNameOf(workload);
   return filter(subject) || workload.pods.some(({ name }) => filter({ ...subject, name }));
 }
