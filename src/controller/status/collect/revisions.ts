@@ -56,7 +56,7 @@ function revisionsOf(
   workload: KnownWorkload,
   obsoletePods: ReadonlyMap<string, unknown>,
 ): WorkloadRevisions {
-  const { revisions, facts } = workload;
+  const { revisions, facts, status } = workload;
   const current = currentRevision(revisions, facts);
   const lastGood = lastGoodRevision(revisions, current);
   const earlier = current && (lastGood ?? revisions.at(-2));
@@ -73,8 +73,12 @@ function revisionsOf(
   const isOurFailure =
     !current?.hasFailed &&
     workload.pods.some((pod) => pod.hasBadInitImage || obsoletePods.has(pod.uid));
+  // The leader repeats a rollout that is undone before any pod has failed. Only an Argo Rollout's abort counts as a failure.
+  const wouldStartAgain =
+    status.progress.state === 'rolling' && !current?.hasFailed && !facts?.argo;
   const rollbackTargetOf = (revision: Revision | undefined) => {
-    const command = revision && !isOurFailure && undoCommand(workload, revision);
+    const isFutile = isOurFailure || (wouldStartAgain && revision?.release === current?.release);
+    const command = revision && !isFutile && undoCommand(workload, revision);
     if (!command) return null;
     const steps = stepsAround(command, workload, revision).map((step) => ({ command: step }));
     return { hash: revision.hash, command, steps };

@@ -39,6 +39,14 @@ test('a wrong value is shown with both revisions, and its command returns to the
   assert.doesNotMatch(textOf(world), /To return/);
 });
 
+test('while a new value is rolling out, there is no command, because the rollout would start again', async () => {
+  const { world, kv, advanceSeconds } = await aRunningWorkload({ readsAfterMs: 60_000 }, 5);
+  kv.put(API, 'second');
+  await advanceSeconds(30);
+  assert.match(textOf(world), /has not worked yet/);
+  assert.doesNotMatch(textOf(world), /To return/);
+});
+
 test('a failing release with the same secrets has no condition, and is shown all the same', async () => {
   const { world, web, advanceSeconds } = await aRunningWorkload({}, 5);
   web.deploy('broken');
