@@ -66,7 +66,7 @@ test('the pod with the wrong role is shown with its remedy', async () => {
     await cards.filter({ hasText: 'billing/refunds-1' }).innerText(),
     messageFor('VaultSecretFailed', 'role-missing', /"billing\.pay"[\s\S]*What to do: .*auth\/\S+/),
   );
-  assert.match(await page.getByRole('status').innerText(), /1 pod is stuck/);
+  await page.getByRole('status').getByText('1 pod is stuck').waitFor();
   await region('Failures')
     .getByRole('article')
     .filter({ hasText: /^billing\/refunds-1 role billing\.pay/ })
@@ -110,7 +110,7 @@ test('at 390 px, words and numbers stay whole', async () => {
 
 test('the filter finds a pod by the name that the page prints', async () => {
   const tab = await open();
-  await tab.getByRole('searchbox').fill('pod:billing/refunds-1');
+  await tab.goto(`${url}?filter=pod:billing/refunds-1`);
   await tab.getByRole('status').getByText('1 matching pod is stuck').waitFor();
   await tab.close();
 });
@@ -195,7 +195,10 @@ test('a failing workload shows its revisions and the way back, as text, also on 
   );
   assert.ok(text.includes(markup));
   assert.equal(await tab.locator('img').count(), 0);
+  const steps = revisions.workloads[0]?.lastGood?.steps ?? assert.fail();
+  for (const { command } of steps) assert.ok(text.includes(command), command);
   await tab.setViewportSize({ width: 360, height: 700 });
+  assert.deepEqual(await splitWords(tab), []);
   assert.equal(await tab.evaluate('document.documentElement.scrollWidth'), 360);
   await tab.close();
 });

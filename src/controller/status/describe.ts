@@ -89,7 +89,11 @@ const POD_SUMMARIES: Readonly<Record<PodState, Summary & { readonly many: string
     many: 'have started, but the leader has not checked their secrets',
   },
   healthy: { severity: 'ok', message: 'has its secrets', many: 'have their secrets' },
-  ended: { severity: 'notice', message: 'has ended', many: 'have ended' },
+  ended: {
+    severity: 'notice',
+    message: 'has ended or is terminating',
+    many: 'have ended or are terminating',
+  },
 };
 
 /** Names the pods without a problem if the filter leaves only a few, and otherwise counts them. */

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { capitalized } from '../../../shared/base/explanation.ts';
 import * as say from '../describe-revisions.ts';
 import type { RevisionList, RotationList, WorkloadRevisions } from '../status.ts';
-import { Section } from './sections.tsx';
+import { Command, Section } from './sections.tsx';
 
 export function Revisions({ list }: { list: RevisionList }): VNode {
   const { entries, notes } = say.shownRevisions(list);
@@ -64,9 +64,7 @@ function Workload({ workload }: { workload: WorkloadRevisions }): VNode {
         <p key={label}>
           {label}{' '}
           {commands.map((command) => (
-            <code key={command} class="command">
-              {command}
-            </code>
+            <Command key={command} command={command} />
           ))}
         </p>
       ))}

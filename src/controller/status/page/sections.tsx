@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { capitalized } from '../../../shared/base/explanation.ts';
 import * as say from '../describe.ts';
-import type { Status } from '../status.ts';
+import type { ProblemText, Status } from '../status.ts';
 
 const PODS_AT_FIRST = 3;
 
@@ -44,6 +44,30 @@ export function Lines({ lines }: { lines: readonly say.Summary[] }): VNode {
       ))}
     </ul>
   );
+}
+
+/** A line breaks between the words of a command, or else after a dot, but not within a flag such as `-n`. */
+export function Command({ command }: { command: string }): VNode {
+  const words = command
+    .split(' ')
+    .map((word, at) => [
+      at > 0 && ' ',
+      <span key={at}>{word.split(/(?<=\.)/).map((part) => [part, <wbr key={part} />])}</span>,
+    ]);
+  return <code class="command">{words}</code>;
+}
+
+export function Remedy({ remedy, commands }: Pick<ProblemText, 'remedy' | 'commands'>): VNode {
+  // One command can begin with another, so the longest comes first.
+  const [command, ...others] = commands.toSorted((a, b) => b.length - a.length);
+  if (command === undefined) return <>{remedy}</>;
+  const parts = remedy
+    .split(command)
+    .map((text, at) => [
+      at > 0 && <Command command={command} />,
+      <Remedy key={at} remedy={text} commands={others} />,
+    ]);
+  return <>{parts}</>;
 }
 
 /** Pods that are just starting come and go. As cards, they would make the page jump. */
@@ -110,7 +134,7 @@ function Groups({ all }: { all: say.ShownGroups }): VNode {
 }
 
 function Group({ group, advice }: { group: say.ShownGroup; advice: string }): VNode {
-  const { severity, message, remedy, count, pods, when, unit = 'pod' } = group;
+  const { severity, message, count, pods, when, unit = 'pod' } = group;
   const items = pods.map(({ namespace, name, role, time }) => (
     <li key={`${namespace}/${name}`}>
       <code>{`${namespace}/${name}`}</code>{' '}
@@ -123,7 +147,7 @@ function Group({ group, advice }: { group: say.ShownGroup; advice: string }): VN
         <span class="badge">{say.counted(count, unit)}</span> {message}
       </h3>
       <p>
-        <strong>{advice}</strong> {remedy}
+        <strong>{advice}</strong> <Remedy {...group} />
       </p>
       <ul>{items.slice(0, PODS_AT_FIRST)}</ul>
       {count > PODS_AT_FIRST && (
@@ -150,7 +174,7 @@ export function FailureList({ status }: StatusProps): VNode {
               <code>{`${row.namespace}/${row.name}`}</code>{' '}
               <span class="quiet">
                 {facts.join(' · ')}
-                {row.count > 1 && ` · ${say.counted(row.count, 'failure')} of this role`}
+                {row.count > 1 && ` · ${say.counted(row.count, 'failure')} with this role`}
               </span>
             </p>
             {resolution && (
@@ -158,7 +182,10 @@ export function FailureList({ status }: StatusProps): VNode {
                 <Mark severity={resolution.severity} /> {capitalized(resolution.message)}
               </p>
             )}
-            <p class="quiet">{row.message}</p>
+            <p class="quiet">
+              {resolution && 'The warning was: '}
+              {row.message}
+            </p>
           </article>
         );
       })}

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { asHeadline } from '../../../shared/base/explanation.ts';
 import * as say from '../describe-writers.ts';
 import type { WriterStatus, Writers } from '../status.ts';
-import { Mark, Section } from './sections.tsx';
+import { Mark, Remedy, Section } from './sections.tsx';
 
 /** Most clusters have no writer, so the section appears only if it has something to say. */
 export function WriterList({ list, now }: { list: Writers; now: string }): VNode | null {
@@ -25,9 +25,9 @@ function Writer({ writer, now }: { writer: WriterStatus; now: string }): VNode {
       <p>
         <Mark severity={severity} /> <code>{`${writer.namespace}/${writer.name}`}</code> {message}
       </p>
-      {writer.problems.map(({ message, remedy }) => (
+      {writer.problems.map(({ message, ...advice }) => (
         <p key={message}>
-          {asHeadline(message)}. <strong>What to do:</strong> {remedy}
+          {asHeadline(message)}. <strong>What to do:</strong> <Remedy {...advice} />
         </p>
       ))}
     </article>
