@@ -80,7 +80,7 @@ function podsAfter(report: DeliveryReport): WaitingPod[] {
       return [crashed];
     case 'init-waiting': {
       const failure = report.failure && { ...report.failure, containerId: 'c' };
-      const asked = { ...crashed, ...running, reason: 'own-login', told: failure } as const;
+      const asked = { ...crashed, ...running, reason: 'own-login', waitFailure: failure } as const;
       return failure ? [asked, { ...crashed, facts: { ...facts, failure } }] : [asked];
     }
     default:

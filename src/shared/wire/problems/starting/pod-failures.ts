@@ -85,7 +85,7 @@ export const POD_FAILURES = {
     message: 'the pod did not get its Vault credential',
     remedy: forPlatform`search the controllers' log for this pod`,
   })),
-  'out-of-memory': stuck('app', (_: Report) => ({
+  'out-of-memory': stuck<Report>('app', () => ({
     message: 'the init container or sidecar was killed because it ran out of memory (OOMKilled)',
     remedy: forApp`${RAISE_MEMORY_LIMIT}`,
   })),
