@@ -11,7 +11,8 @@ import type { KubeClient, KubeRequest } from '../../../../src/shared/kube/api/ku
 import { type KubeError, RetryableKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { PolicyProbe, type PolicyState } from '../../../../src/shared/kube/policy-probe.ts';
-import { explain } from '../../../../src/shared/wire/problems/starting-pods.ts';
+import type { MissingCause } from '../../../../src/shared/wire/problems/starting/missing-container.ts';
+import { explain, ownerOf } from '../../../../src/shared/wire/problems/starting-pods.ts';
 import { Rig } from '../../../support/delivery/rig.ts';
 import { listWaiting } from '../../../support/delivery/waiting.ts';
 import { DB, keyRef, mounting } from '../../../support/inject/references.ts';
@@ -276,4 +277,13 @@ test("the policy's Vault address is reported if it differs from a known one of t
   assert.equal(await compare('https://vault', injecting('https://vault')), false);
   assert.equal(await compare(undefined, injecting('https://valut')), false);
   assert.equal(await compare('https://vault', {}), false, 'a missing policy has a rule of its own');
+});
+
+test('a missed pod goes to the platform team only if the installed policy is not in effect', () => {
+  const ownerWith = (cause: PolicyState & MissingCause) =>
+    ownerOf({ reason: 'no-init-container-annotation', detail: '', cause }, {});
+  assert.deepEqual(
+    [ownerWith('not-in-effect'), ownerWith('namespace-excluded')],
+    ['platform', 'app'],
+  );
 });

@@ -56,7 +56,7 @@ export const REFUSALS = {
     ]),
   ),
   'no-init-container-annotation': stuck(
-    'app',
+    ({ cause }) => (cause === 'not-in-effect' ? 'platform' : 'app'),
     refusal(() => [
       'the pod specifies a role, but not the init container that logs in with it',
       forApp`add the annotation ${ANNOTATION.initContainer}`,
