@@ -129,7 +129,8 @@ export class ModelKv {
     this.requests.push({ path, at: this.#clock.now() });
     if (this.isDown) throw new RetryableVaultError('unavailable', name, 'Vault is sealed');
     if (this.isTokenExpired) throw new FinalVaultError('denied', name, 'permission denied');
-    if (stalled && index) throw new RetryableVaultError('unavailable', name, 'HTTP 429');
+    if (stalled && index)
+      throw new RetryableVaultError('unavailable', name, 'HTTP 429', { status: 429 });
     if (/^sys\/(internal|wrapping)\//.test(path)) return {};
     if (path === 'auth/token/lookup-self') return { policies: [], ttl: 60, creation_ttl: 60 };
     if (this.denied.has(path)) throw new FinalVaultError('denied', name, 'permission denied');
