@@ -23,6 +23,7 @@ import {
 } from '../../support/shop.ts';
 import { TeamApp } from '../../support/team-app.ts';
 import { deleteNamespaces } from '../../support/users.ts';
+import { statusPage } from './status-page.ts';
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -71,7 +72,10 @@ describe('a pod that cannot start yet', {
   before(
     diagnosed(async () => {
       vault = await existingVault(reader);
-      await installBySetup(reader);
+      await reader.typed('vault secrets enable pki');
+      const grants = [{ namespaces: ['shop'], write: ['pki/issue/shop.web'] }];
+      reader.writes('access.yaml', JSON.stringify({ grants }));
+      await installBySetup(reader, '-f access.yaml');
       await kubectl('create', 'namespace', 'shop');
       await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
     }),
@@ -187,4 +191,6 @@ describe('a pod that cannot start yet', {
     await put('restart', { key: 'here' });
     for (const pod of pods) await assertStarts(pod);
   });
+
+  describe('on the status page', () => statusPage(reader, () => vault, ROLLING));
 });
