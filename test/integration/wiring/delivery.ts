@@ -21,7 +21,7 @@ function lastMint(): KubeObject {
   return JSON.parse(vaultProxy.callsTo(/\/secret-id$/).at(-1)?.body || '{}');
 }
 
-// Proves: createControllerContext createDelivery startReporting serveStatus status.port vault.addr vault.token
+// Proves: createControllerContext createDelivery startReporting serveStatus PodIndex status.port vault.addr vault.token
 test('a delivery shows in the log, an Event, the metrics and the status', async () => {
   await using leader = await localLeader(home);
   const { pod, push } = await pushedPod({ name: 'web' });
@@ -40,6 +40,7 @@ test('a delivery shows in the log, an Event, the metrics and the status', async 
     (await leader.status()).deliveries.map(({ name }) => name),
     ['web'],
   );
+  assert.partialDeepStrictEqual((await leader.status()).otherPods?.pods, [{ name: 'web' }]);
 });
 
 // Proves: vault.bindToPodIP vault.wrappingTTL vault.secretIdMetadata
