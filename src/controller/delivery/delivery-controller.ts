@@ -5,7 +5,7 @@ import { hasEnded, type PodEvent, type PodFacts } from '../../shared/kube/pod-fa
 import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
 import { qualifiedName } from '../../shared/wire/role.ts';
 import { type DeliveryDeps, deliver, type SharedDeliveryDeps } from './deliver.ts';
-import type { Delivery } from './delivery.ts';
+import { Delivery } from './delivery.ts';
 import { checkEligibility, type EligiblePod, type Ineligible } from './eligibility.ts';
 import { followWait } from './follow-wait.ts';
 import { KnownPod } from './known-pod.ts';
@@ -23,7 +23,7 @@ import { SecretIds } from './secret-ids.ts';
  */
 export class DeliveryController {
   readonly #deps: SharedDeliveryDeps;
-  readonly #pods = new Map<string, KnownPod>();
+  readonly #pods = new Map<string, KnownPod<Delivery>>();
   readonly #running = new Set<Delivery>();
   readonly #warnings: ManifestWarnings;
   readonly #stopTimers: Cancel;
@@ -112,7 +112,7 @@ export class DeliveryController {
       }
       return this.#cancelAndForget(facts.uid, 'not-needed');
     }
-    const pod = this.#pods.get(facts.uid) ?? new KnownPod(facts, this.#deps.clock.now());
+    const pod = this.#pods.get(facts.uid) ?? new KnownPod<Delivery>(facts, this.#deps.clock.now());
     this.#pods.set(facts.uid, pod);
     pod.update(facts);
     if (eligibility.kind === 'eligible') this.#ensureDelivery(pod, eligibility.pod);
@@ -121,18 +121,20 @@ export class DeliveryController {
     this.#ensureFollowed(pod);
   }
 
-  #ensureFollowed(pod: KnownPod): void {
+  #ensureFollowed(pod: KnownPod<Delivery>): void {
     const { facts, delivery } = pod;
     if (!facts.waitsForSecrets || facts.initState.kind !== 'running') return;
     if (delivery && !this.#running.has(delivery)) return;
     if (pod.startFollowing()) void followWait(pod, this.#pods, this.#deps);
   }
 
-  #ensureDelivery(pod: KnownPod, target: EligiblePod): void {
+  #ensureDelivery(pod: KnownPod<Delivery>, target: EligiblePod): void {
     if (pod.delivery !== undefined && isSameTarget(pod.delivery.target, target))
       return pod.delivery.updateTarget(target);
     this.#finish(pod.delivery, 'cancelled');
-    this.#deps.backlog.add(pod.newDelivery(target, this.#deps.clock.now()));
+    const delivery = new Delivery(pod, target, this.#deps.clock.now());
+    pod.startDelivery(delivery);
+    this.#deps.backlog.add(delivery);
   }
 
   #start(delivery: Delivery): void {
@@ -148,7 +150,7 @@ export class DeliveryController {
     this.#deps.backlog.remove(delivery);
   }
 
-  #markIneligible(pod: KnownPod, ineligible: Ineligible): void {
+  #markIneligible(pod: KnownPod<Delivery>, ineligible: Ineligible): void {
     const previous = pod.ineligible;
     this.#finish(pod.delivery, 'cancelled');
     if (previous?.reason === ineligible.reason && previous.detail === ineligible.detail) return;

@@ -64,7 +64,7 @@ export interface FailedConnections {
 
 /** The state of one call of `deliver`. The controller uses it to observe, interrupt and end that call. */
 export class Delivery {
-  readonly pod: KnownPod;
+  readonly pod: KnownPod<Delivery>;
   /** When the controller saw the init container running (ms, monotonic). */
   readonly seenAt: number;
   /** Whether the init container certainly had no credential at `seenAt`. */
@@ -85,7 +85,7 @@ export class Delivery {
   /** Identifies the last wait reason that was reported since this controller became the leader. */
   #reportedKey: string | undefined;
 
-  constructor(pod: KnownPod, target: EligiblePod, now: number) {
+  constructor(pod: KnownPod<Delivery>, target: EligiblePod, now: number) {
     this.pod = pod;
     this.seenAt = now;
     this.hadNoCredential = !target.mayAlreadyHaveCredential;

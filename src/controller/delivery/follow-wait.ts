@@ -1,6 +1,7 @@
 import { backoffDelay } from '../../shared/base/backoff.ts';
 import { pause } from '../../shared/base/clock.ts';
 import type { SharedDeliveryDeps } from './deliver.ts';
+import type { Delivery } from './delivery.ts';
 import { type EligibilityOptions, type PushTarget, pushTargetOf } from './eligibility.ts';
 import type { KnownPod } from './known-pod.ts';
 
@@ -17,8 +18,8 @@ const SILENCES_BEFORE_REPORT = 4;
  * @param pods the pods that have not started, by UID
  */
 export async function followWait(
-  pod: KnownPod,
-  pods: ReadonlyMap<string, KnownPod>,
+  pod: KnownPod<Delivery>,
+  pods: ReadonlyMap<string, KnownPod<Delivery>>,
   deps: SharedDeliveryDeps,
 ): Promise<void> {
   const { clock, random, pusher, reports } = deps;
@@ -42,7 +43,7 @@ export async function followWait(
 
 /** Returns undefined while the pod waits for the controllers, who then know the reason themselves. */
 function addressToAsk(
-  { facts, delivery, ineligible }: KnownPod,
+  { facts, delivery, ineligible }: KnownPod<Delivery>,
   options: EligibilityOptions,
 ): PushTarget | undefined {
   if (delivery?.step.kind === 'given-up') return delivery.target;

@@ -1,8 +1,7 @@
 import type { InitFailure } from '../../shared/kube/init-facts.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
-import { Delivery } from './delivery.ts';
-import type { EligiblePod, Ineligible } from './eligibility.ts';
+import type { Ineligible } from './eligibility.ts';
 import { mayLogInAt, type RejectedLogins, withRejectedLogin } from './queue/limits.ts';
 import type { ProblemReport } from './reporters/delivery-report.ts';
 
@@ -13,11 +12,11 @@ interface Warning {
 }
 
 /** A pod that asks for a credential and has none yet, through all starts of its init container. */
-export class KnownPod {
+export class KnownPod<Delivery> {
   readonly seenAt: number;
   #facts: PodFacts;
-  /** The pod's delivery, or the reason why it has none. Undefined only until the pod is first judged. */
-  #state: Delivery | Ineligible | undefined;
+  /** The pod's delivery, or the reason why it has none. */
+  #state: { delivery: Delivery } | { ineligible: Ineligible } | undefined;
   /** Why the controller has stopped tracking the pod, if it has. */
   #forgotten: 'not-needed' | 'deleted' | undefined;
   #obsolete: Ineligible | undefined;
@@ -41,21 +40,20 @@ export class KnownPod {
   }
 
   get delivery(): Delivery | undefined {
-    return this.#state instanceof Delivery ? this.#state : undefined;
+    return this.#state && 'delivery' in this.#state ? this.#state.delivery : undefined;
   }
 
   get ineligible(): Ineligible | undefined {
-    return this.#state instanceof Delivery ? undefined : this.#state;
+    return this.#state && 'ineligible' in this.#state ? this.#state.ineligible : undefined;
   }
 
   /** The caller must have finished the previous delivery, as for `markIneligible`. */
-  newDelivery(target: EligiblePod, now: number): Delivery {
-    this.#state = new Delivery(this, target, now);
-    return this.#state;
+  startDelivery(delivery: Delivery): void {
+    this.#state = { delivery };
   }
 
   markIneligible(why: Ineligible): void {
-    this.#state = why;
+    this.#state = { ineligible: why };
   }
 
   forget(why: 'not-needed' | 'deleted'): void {

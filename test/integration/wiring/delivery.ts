@@ -106,10 +106,10 @@ for (const watchNamespace of ['shop', ['team-*', 'shop']]) {
   });
 }
 
-test("a pod that doesn't listen is measured, and its Event names the controllers' Service", async () => {
+test("a pod that doesn't listen is measured, and its Event ends with the doctor's command", async () => {
   await using leader = await localLeader(home);
   await home.pod({ name: 'deaf', image: idle });
-  await untilEvent('deaf', 'VaultSecretFailed', /exec -i service\/kubernetes-vault /);
+  await untilEvent('deaf', 'VaultSecretFailed', /kubernetes-vault doctor pod shop\/deaf$/);
   assert.equal(await leader.metric('pods_waiting', { reason: 'not-listening' }), 1);
 });
 

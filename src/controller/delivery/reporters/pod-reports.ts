@@ -69,13 +69,13 @@ export class PodReports {
   }
 
   /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
-  takeOver(pods: ReadonlyMap<string, KnownPod>): void {
+  takeOver(pods: ReadonlyMap<string, KnownPod<Delivery>>): void {
     this.#leadingSince = this.#clock.now();
     for (const pod of pods.values()) pod.resetWarnings();
     this.#clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
   }
 
-  #catchUp(pods: ReadonlyMap<string, KnownPod>): void {
+  #catchUp(pods: ReadonlyMap<string, KnownPod<Delivery>>): void {
     if (!this.#confirmLead()) return;
     for (const pod of pods.values()) {
       this.initFailed(pod, false);
@@ -90,7 +90,7 @@ export class PodReports {
     }
   }
 
-  ineligible(pod: KnownPod): void {
+  ineligible(pod: KnownPod<Delivery>): void {
     const { facts, ineligible } = pod;
     if (!this.#confirmLead() || ineligible === undefined) return;
     if (isNormalAtStart(ineligible.reason))
@@ -100,7 +100,7 @@ export class PodReports {
     void this.#followCause(pod, ineligible);
   }
 
-  obsolete(pod: KnownPod, why: Ineligible | undefined): void {
+  obsolete(pod: KnownPod<Delivery>, why: Ineligible | undefined): void {
     const earlier = pod.obsolete;
     if (why === undefined) {
       pod.resetWarnings();
@@ -113,7 +113,7 @@ export class PodReports {
   }
 
   /** Keeps the warning about a pod without our init container true, while policies are installed and removed. */
-  async #followCause(pod: KnownPod, first: Ineligible): Promise<void> {
+  async #followCause(pod: KnownPod<Delivery>, first: Ineligible): Promise<void> {
     const leadingSince = this.#leadingSince;
     let current = first;
     const isMine = () =>
@@ -154,25 +154,25 @@ export class PodReports {
   }
 
   /** Reports what a running init container says about its wait, unless the pod's last warning says the same. */
-  initWaiting(pod: KnownPod, failure: Failure | undefined): void {
+  initWaiting(pod: KnownPod<Delivery>, failure: Failure | undefined): void {
     const report = { kind: 'init-waiting', pod: podRef(pod.facts), failure } as const;
     const textOf = (one: ProblemReport) => inSentences(explain(symptomIn(one), one));
     const isNews = !pod.warning || textOf(pod.warning.report) !== textOf(report);
     if (this.#confirmLead() && isNews) this.#warn(pod, report);
   }
 
-  waitEnded({ facts }: KnownPod): void {
+  waitEnded({ facts }: KnownPod<Delivery>): void {
     this.#report({ kind: 'wait-ended', pod: podRef(facts) });
   }
 
   /** Repeats the warning of a pod that still waits, before Kubernetes deletes its Event. */
-  repeatIfDue(pod: KnownPod): void {
+  repeatIfDue(pod: KnownPod<Delivery>): void {
     const { warning } = pod;
     if (warning && this.#clock.now() >= warning.at + REPEAT_MS && this.#confirmLead())
       this.#warn(pod, warning.report, true);
   }
 
-  #warn(pod: KnownPod, report: ProblemReport, isUpdate = false): void {
+  #warn(pod: KnownPod<Delivery>, report: ProblemReport, isUpdate = false): void {
     const isObsolescence = report.kind === 'ineligible' && report.reason === pod.obsolete?.reason;
     if (pod.obsolete && !isObsolescence) return;
     pod.recordWarning(report, this.#clock.now());
@@ -184,7 +184,7 @@ export class PodReports {
    * @param hasAnswered whether the init container's answer to a push has already given the same reason. If so, the
    *   failure gets no second Event.
    */
-  initFailed(pod: KnownPod, hasAnswered: boolean): void {
+  initFailed(pod: KnownPod<Delivery>, hasAnswered: boolean): void {
     const { failure, initState } = pod.facts;
     if (!this.#confirmLead() || failure === undefined) return;
     // The status keeps the last failure after a later run has succeeded.
