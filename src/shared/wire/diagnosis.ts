@@ -50,8 +50,11 @@ export function diagnose(...mistakes: readonly Mistake[]): Diagnosis {
 export function mergeDiagnoses(all: readonly Diagnosis[]): Diagnosis {
   const mistakes = all.flatMap((one) => one.mistakes ?? []);
   const others = all.flatMap((one) => (one.mistakes ? [] : one.text));
+  const clauses = [...others, ...(mistakes.length > 0 ? [diagnose(...mistakes).text] : [])];
+  // A list of mistakes has the cause and the remedy at its end, where a cut would remove them.
+  const fits = clauses.join('; ').length <= MAX_TEXT_LENGTH;
   return {
-    text: [...others, ...(mistakes.length > 0 ? [diagnose(...mistakes).text] : [])].join('; '),
+    text: (fits ? clauses : all.map(({ text }) => text)).join('; '),
     grant: mergeGrants(all.flatMap(({ grant }) => grant ?? [])),
     cause: all.find(({ cause }) => cause)?.cause,
     ...(others.length === 0 && { mistakes }),

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Secret } from '../../../../src/shared/base/secret.ts';
-import type { Diagnosis } from '../../../../src/shared/wire/diagnosis.ts';
+import { type Diagnosis, diagnose, mergeDiagnoses } from '../../../../src/shared/wire/diagnosis.ts';
 import { oldKubeletProblem } from '../../../../src/shared/wire/old-kubelet.ts';
 import {
   encodeAnswer,
@@ -72,6 +72,19 @@ test('the longest answer is one that a controller still reads', () => {
   };
   const answer = answerWith({ text: '…'.repeat(5_000), grant, cause: 'missing-rule' });
   assert.ok(Buffer.byteLength(answer) <= MAX_ANSWER_BYTES);
+});
+
+test('a text that is cut still says what is wrong, and what to do', () => {
+  // A path with an umlaut can't be sent as a field, so the controllers have only the text.
+  const missing = Array.from({ length: 20 }, (_, at) =>
+    diagnose({ kind: 'missing-secret', name: `KEY_${at}`, path: `secret/apps/shop/zürich-${at}` }),
+  );
+  const merged = mergeDiagnoses(missing);
+  const termination = encodeFailure(new InitError('secret-missing', merged));
+  for (const read of [understood(answerWith(merged)), parseFailure(termination)]) {
+    assert.equal(read?.mistakes, undefined);
+    assert.match(read?.text ?? '', /^KEY_0 .* exist in Vault: create .* log has the rest$/);
+  }
 });
 
 test('invalid and unknown fields are left out', () => {
