@@ -109,7 +109,13 @@ test("if the doctor can't run, the command says what to do", async () => {
   for (const [args, cluster, expected] of [
     [[], { hasKubectl: false }, /kubectl is not on the PATH\. Install it, or .*--config/],
     [[], { pods: [] }, /found no running pod with the label app=kubernetes-vault/],
-    [['-n', 'shop'], { pods: [] }, /--namespace is the controllers' namespace/],
+    [
+      ['-n', 'shop'],
+      { pods: [] },
+      /^\S+ no controller runs in shop.* leave it out.* status -n shop/,
+    ],
+    [['-n', 'shop', '--context=prod'], { pods: [] }, /--context prod status -n shop/],
+    [['-n', 'kv', '-l', 'app=typo'], { pods: [] }, /no running pod with the label app=typo/],
     [[], { exec: FORBIDS }, /don't have permission to run a command .*pods\/exec.*events/],
     [[], { exec: 'echo timeout >&2; exit 1' }, /cannot run the doctor .*\n +kv\/kv-0: timeout/],
     [['-n', 'kv', '--pre'], {}, /cannot be used with --pre or --config/],

@@ -7,12 +7,14 @@ import { createInterface } from 'node:readline';
 import { codeOf, messageOf } from '../../../shared/base/errors.ts';
 import { fieldsIn } from '../../../shared/base/json.ts';
 import { escapeControls } from '../../../shared/base/sanitize.ts';
+import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import {
   type ControllerChoice,
   ControllerFinder,
   type ControllerPod,
   isForbidden,
   SearchError,
+  USUAL_SELECTOR,
 } from '../../common/controllers/finder.ts';
 import type { DoctorCommand } from '../deps.ts';
 import type { Finding } from '../finding.ts';
@@ -37,12 +39,20 @@ export async function runRemotely(
     printReport(command, findings, environment);
     return code;
   } catch (error) {
-    const isElsewhere = error instanceof SearchError && error.reason === 'not-found';
-    const hint =
-      isElsewhere && choice.namespace ? ". --namespace is the controllers' namespace" : '';
-    environment.complain(`kubernetes-vault: ${messageOf(error)}${hint}\n`);
+    environment.complain(`kubernetes-vault: ${explainFailure(error, choice)}\n`);
     return EXIT.notExamined;
   }
+}
+
+/** `status -n` accepts a team's namespace, so users try the same here. That says nothing about the controllers' health. */
+function explainFailure(error: unknown, choice: ControllerChoice): string {
+  const { namespace, selector } = choice;
+  const foundNone = error instanceof SearchError && error.reason === 'not-found';
+  if (!foundNone || !namespace || selector !== USUAL_SELECTOR) return messageOf(error);
+  return (
+    `no controller runs in ${namespace}. For the doctor, --namespace is the controllers' namespace, so leave it out to search all namespaces. ` +
+    `To see only the pods of ${namespace}, run: kubernetes-vault${choiceFlags(choice)} status -n ${namespace}`
+  );
 }
 
 /** @throws Error that says why the doctor could not run, and what to do */
