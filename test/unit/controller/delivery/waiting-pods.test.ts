@@ -82,6 +82,21 @@ test('the status lists each pod under its own cause', async () => {
   assert.deepEqual(groupsOf(rig), ['secret/a', 'secret/b']);
 });
 
+test('the pods of all namespaces that find Vault sealed are one cause', async () => {
+  const rig = await leading();
+  const diagnosis = { text: 'Vault is sealed', cause: 'sealed' } as const;
+  for (const pod of [WEB, aPod().named('other').inNamespace('billing')]) {
+    await sees(rig, {}, pod);
+    await rig.mints(pod);
+    await rig.answers(pod, 'write-failed', { diagnosis, tokenUsed: true });
+  }
+  const { groups } = groupPods(listWaiting(rig.controller.waitingPods(), rig.clock));
+  assert.deepEqual(
+    groups.map(({ count }) => count),
+    [2],
+  );
+});
+
 test('a pod with vault-role that cannot be asked gets one warning, but not while it may just be slow', async () => {
   const rig = await leading([], { onCall: { ask: (call) => call.end(undefined) } });
   await sees(rig, OWN_LOGIN);

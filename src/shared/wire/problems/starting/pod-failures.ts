@@ -38,6 +38,7 @@ interface Wording {
 export const SEALED: Words = {
   message: 'Vault is sealed',
   remedy: forPlatform`unseal it, so that pods can start`,
+  topic: '',
 };
 
 /** A pod keeps the CA and the server name that it was created with. */
