@@ -115,7 +115,7 @@ export function otherPods({ otherPods: list }: Status, isFiltered: boolean): Sum
 /** Undefined unless a failure has ended. */
 export function resolutionOf({ resolution }: Failures): Summary | undefined {
   if (resolution === 'started') return { severity: 'ok', message: 'resolved: the pod has started' };
-  if (resolution === 'gone') return { severity: 'notice', message: 'over: the pod is gone' };
+  if (resolution === 'gone') return { severity: 'notice', message: 'over: the pod has ended' };
   return undefined;
 }
 

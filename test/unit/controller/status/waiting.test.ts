@@ -5,6 +5,7 @@ import { eventForReport } from '../../../../src/controller/delivery/reporters/ev
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { History } from '../../../../src/controller/status/collect/history.ts';
 import { PodIndex } from '../../../../src/controller/status/collect/pod-index.ts';
+import { resolutionOf } from '../../../../src/controller/status/describe.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { inSentences } from '../../../../src/shared/base/explanation.ts';
 import { WHOM_TO_ASK } from '../../../../src/shared/base/whom-to-ask.ts';
@@ -131,6 +132,8 @@ test('an open failure comes before a later one that has ended', async () => {
     { name: open.facts().name, count: 2, resolution: null },
   ]);
   assert.partialDeepStrictEqual(rows('web-2'), [{ count: 1, resolution: 'gone' }]);
+  // An evicted pod has this resolution too, and kubectl still lists it.
+  assert.match(resolutionOf(rows('web-2')[0] ?? assert.fail())?.message ?? '', /has ended/);
 });
 
 test('a possible interception stays open when its pod starts', async () => {
