@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodePush, type Push } from '../../../src/shared/wire/push.ts';
+import type { Answer } from '../../../src/shared/wire/push-answer.ts';
 import { parseReply, type Reply } from '../../../src/shared/wire/push-answer.ts';
 import { podAddresses } from '../installation/addresses.ts';
 import { type LogLine, linesOf } from '../installation/controller.ts';
@@ -10,9 +11,8 @@ import { ScratchFolder } from '../real/scratch-folder.ts';
 import { until, within } from '../until.ts';
 import { post } from './post.ts';
 
-/** A reply, with the `reason` of an answer as it was sent. */
-export type SentReply =
-  Exclude<Reply, { kind: 'answered' }> | (Reply & { kind: 'answered'; reason: string });
+/** A reply, with an answer as it was sent. */
+export type SentReply = Exclude<Reply, { kind: 'answered' }> | (Answer & { kind: 'answered' });
 
 const nextAddress = podAddresses();
 const PORT = 50_000;
@@ -103,7 +103,7 @@ export class InitContainer implements AsyncDisposable {
     const reply = await post({ host: this.host, port: this.port, body });
     const parsed = parseReply(reply.status, reply.body);
     // The texts stay as they were sent, so that a test sees what a controller would cut.
-    if (parsed.kind === 'answered') return { ...parsed, reason: JSON.parse(reply.body).reason };
+    if (parsed.kind === 'answered') return { kind: 'answered', ...JSON.parse(reply.body) };
     return parsed.kind === 'foreign' ? { ...parsed, text: reply.body } : parsed;
   }
 
