@@ -192,7 +192,9 @@ export class ModelVault {
 
   #answerLogin(name: string, { jwt }: Readonly<Record<string, unknown>>): object {
     if (!(jwt instanceof Secret) || jwt.reveal() !== this.acceptedJwt) {
-      throw new FinalVaultError('denied', name, 'HTTP 403: token is expired');
+      throw new FinalVaultError('denied', name, 'HTTP 403: token is expired', {
+        reason: 'wrong-time',
+      });
     }
     const { token, leaseDurationSeconds: ttl, accessor, renewable } = this.logIn();
     return { auth: { client_token: token.reveal(), lease_duration: ttl, accessor, renewable } };
