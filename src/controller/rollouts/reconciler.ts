@@ -125,7 +125,8 @@ export class Reconciler implements Disposable {
       term,
       poller: this.#poller,
       fetcher: this.#fetcher,
-      evaluate: (workload) => this.#setStatus(workload, this.#evaluate(workload)),
+      evaluate: (workload) =>
+        this.#setStatus(workload, this.#evaluate(workload), deps.clock.wallClock()),
       onStarted: (workload, changes) => {
         this.#ramps.noteStart(workload.owner, changes);
         this.#events.rolloutStarted(workload, changes);
@@ -312,10 +313,11 @@ export class Reconciler implements Disposable {
         const { owner, facts, revisions, pods, recordedSecrets = [], blocker } = workload.known;
         return { workload, owner, facts, revisions, pods, recordedSecrets, blocker, status };
       });
-    const decisions = pace(entries, this.#ramps.update(entries, clock.now()), clock.wallClock());
+    const now = clock.wallClock();
+    const decisions = pace(entries, this.#ramps.update(entries, clock.now()), now);
     for (const entry of entries) {
       const progress = decisions.get(entry);
-      this.#setStatus(entry.workload, progress ? { ...entry.status, progress } : entry.status);
+      this.#setStatus(entry.workload, progress ? { ...entry.status, progress } : entry.status, now);
     }
     return entries
       .map(({ workload }) => workload)
@@ -333,10 +335,10 @@ export class Reconciler implements Disposable {
     return status;
   }
 
-  #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
+  #setStatus(workload: TrackedWorkload, status: WorkloadStatus, now: number): void {
     const { known } = workload;
     const { progress: previous, hasCompleted } = known.status;
-    workload.setStatus(status, this.#deps.clock.wallClock());
+    workload.setStatus(status, now);
     const wasInProgress =
       previous.state === 'rolling' ||
       previous.state === 'stuck' ||
