@@ -13,7 +13,6 @@ import {
   type Policy,
   type PolicyVariables,
   policiesIn,
-  possibleAdditions,
 } from './policy.ts';
 import { dropEmptyProbes, uninject } from './uninject.ts';
 
@@ -52,7 +51,7 @@ export interface Admission {
 export function admit(workload: Workload, layout: string, env: Environment = {}): Admission {
   const { pod, namespace } = workload;
   policies ??= policiesIn(parseManifest(policyFiles(), 'the policies').objects);
-  const wasInjected = uninject(pod, possibleAdditions(policies)) !== undefined;
+  const wasInjected = uninject(pod, policies.additions) !== undefined;
   if (wasInjected) dropEmptyProbes(pod);
   const login = { mount: 'any', audience: 'any' };
   const settings = {

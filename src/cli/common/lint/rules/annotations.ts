@@ -217,7 +217,7 @@ export function expiringVariables({
   locate,
   pod,
 }: PlannedPod): Finding[] {
-  if (!policy.asksUs) return [];
+  if (!policy.asksUs || warnings.expiringVariables.length === 0) return [];
   const origin = locate.annotation(
     ANNOTATION.env in annotationsOf(pod) ? ANNOTATION.env : ANNOTATION.asSecret,
   );

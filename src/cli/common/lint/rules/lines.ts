@@ -37,7 +37,7 @@ export function helmExpressions(pod: PlannedPod): Finding[] {
       return mistake(
         'helm-expression',
         `${where} has ${expression}, which Helm has not evaluated: write the value itself. For the namespace's folder, begin the path with ./`,
-        origin,
+        origin(),
       );
     },
   );
@@ -53,7 +53,7 @@ export function helmEscapes(pod: PlannedPod): Finding[] {
       warning(
         'helm-escape',
         `${where} is still escaped for Helm, so the app gets the template's text: remove {{\` and \`}}`,
-        origin,
+        origin(),
       ),
     );
 }
@@ -65,7 +65,7 @@ export function trailingComments(pod: PlannedPod): Finding[] {
       warning(
         'comment-in-value',
         `${where} ends with a comment, which becomes part of the value: give the comment its own line`,
-        origin,
+        origin(),
       ),
     );
 }
@@ -86,7 +86,7 @@ export function misspeltVariables(pod: PlannedPod): Finding[] {
       return warning(
         'pod-variable',
         `${where} has ${written}, which the pod doesn't fill in: write $(${meant})`,
-        origin,
+        origin(),
       );
     }),
   );

@@ -46,7 +46,8 @@ interface Excerpt {
   /** Such as `the annotation vault-env line 2`. */
   readonly where: string;
   readonly content: string;
-  readonly origin: Origin | undefined;
+  /** Parses the file again, so call it only for a finding. */
+  readonly origin: () => Origin | undefined;
 }
 
 /** Without the comments. The lines are numbered as in the init container's messages. */
@@ -58,7 +59,7 @@ export function linesOf({ pod, locate }: WrittenPod): Excerpt[] {
       .map((line, index) => ({
         where: `the annotation ${key.slice(ANNOTATION_PREFIX.length)} line ${index + 1}`,
         content: line.trim(),
-        origin: locate.annotation(key, index + 1),
+        origin: () => locate.annotation(key, index + 1),
       }))
       .filter(({ content }) => content !== '' && !content.startsWith('#')),
   );
@@ -70,7 +71,7 @@ export function settingsOf({ pod, locate }: WrittenPod): Excerpt[] {
     const key = ANNOTATION_PREFIX + name;
     const content = text(annotationsOf(pod)[key])?.trim();
     return content && !ANNOTATIONS_WITH_LINES.includes(key)
-      ? { where: `the annotation ${name}`, content, origin: locate.annotation(key) }
+      ? { where: `the annotation ${name}`, content, origin: () => locate.annotation(key) }
       : [];
   });
 }
@@ -88,7 +89,7 @@ export function templatesOf(pod: WrittenPod): Excerpt[] {
     .map(([key, value]) => ({
       where: `${key} in the ConfigMap ${metadata?.name}`,
       content: text(value) ?? '',
-      origin: pod.locate.template(key),
+      origin: () => pod.locate.template(key),
     }));
 }
 
