@@ -45,6 +45,7 @@ const PLANTED: Files = {
   'chart/values.yaml': `env: ${WRONG}`,
 };
 const BROKEN = `${configMap('broken')} data: [`;
+const MENTION = 'repository: example/vault-secrets-operator # from-vault.db';
 
 const podsIn = (output: string) =>
   output
@@ -64,9 +65,13 @@ test('a repository with a chart, two overlays and the files of other tools passe
 
 test('a missing Helm or kubectl fails the check only if what it would render asks for secrets', async () => {
   const withoutPrograms = (files: Files) => check(files, '-R .', false, '/nonexistent');
-  assert.match(await withoutPrograms(CHART), /^2 .*put Helm/s);
+  assert.match(await withoutPrograms(CHART), /^2 .*chart requests secrets.*put Helm.*--exclude/s);
   assert.match(await withoutPrograms(OVERLAYS), /^2 .*put kubectl/s);
-  const unrelated = { 'a/Chart.yaml': chartFile('a'), 'b/kustomization.yaml': 'resources: []' };
+  const unrelated = {
+    'a/Chart.yaml': chartFile('a'),
+    'a/values.yaml': MENTION,
+    'b/kustomization.yaml': 'resources: []',
+  };
   assert.match(await withoutPrograms({ ...unrelated, 'web.yaml': pod('web', RIGHT) }), /^0 /);
 });
 
@@ -96,6 +101,7 @@ for (const [words, pods] of [
 }
 
 const K8S = 'k8s/web.yaml';
+const BESIDE: Files = { 'a.yaml': pod('a', RIGHT), [K8S]: pod('web', RIGHT) };
 const CASES: readonly (readonly [what: string, files: Files, words: string, expected: RegExp])[] = [
   ['files that are no manifests pass', TOOLS, 'Makefile README.md --strict', /^0 /],
   ['JSON with comments is skipped', { ...TOOLS, 'web.yaml': pod('web', RIGHT) }, '.', /^0 Pod/],
@@ -205,31 +211,60 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
     /^1 .*missing, which doesn't exist/s,
   ],
   [
-    'an unread subdirectory gets a note',
+    'a library chart that requests secrets passes, because no one can render it',
+    { 'a/Chart.yaml': `${chartFile('a')}type: library`, 'a/templates/_a.tpl': patch('a', RIGHT) },
+    '-R . --strict',
+    /^0 .*library chart/s,
+  ],
+  [
+    "a chart's file fails if the chart can't be rendered",
+    { ...CHART, 'chart/templates/b.yaml': '{{ required "set host" .Values.host }}' },
+    '-R chart/values.yaml',
+    /^1 .*set host\. .*RELEASE CHART -f VALUES/s,
+  ],
+  [
+    'an unread subdirectory fails',
     { ...TOOLS, [K8S]: pod('web', WRONG) },
     '.',
-    /^0 .*k8s.* -R/s,
+    /^1 .*\n {2}k8s: subdirectories are read only with -R/,
   ],
   [
-    'an error in an unread subdirectory fails --strict',
-    { ...TOOLS, [K8S]: pod('web', WRONG) },
-    '. --strict',
-    /^1 .*k8s\/web.yaml.* -R/s,
+    'an unread subdirectory fails although something else was checked',
+    BESIDE,
+    '. -o json',
+    /^1 \{\n {2}"ok": false.*"path": "k8s"/s,
   ],
   [
-    'nothing else in an unread subdirectory fails --strict',
+    'an unread overlay fails for the requests of its base',
+    { ...OVERLAYS, 'apps/web/kustomization.yaml': 'resources: [../../base]' },
+    'apps',
+    /^1 .*apps\/web: .* -R/s,
+  ],
+  [
+    "a kustomization's subdirectory fails only if the kustomization doesn't use it",
+    { ...BESIDE, 'kustomization.yaml': `resources: [${K8S}]`, 'other/b.yaml': pod('b', RIGHT) },
+    '.',
+    /^1 .*not checked: other\. /s,
+  ],
+  ['an excluded subdirectory passes', BESIDE, '. --exclude k8s', /^0 Pod/],
+  ['an excluded file in a subdirectory passes', BESIDE, `. --exclude ${K8S}`, /^0 Pod/],
+  [
+    'subdirectories that other inputs cover pass',
+    { ...BESIDE, ...SHOP, 'env/a.yaml': 'secret: from-vault.db' },
+    '. k8s chart overlays/dev env/a.yaml -k overlays/prod',
+    /^0 /,
+  ],
+  [
+    'subdirectories pass if they are ignored, or request no secrets',
     {
-      ...TOOLS,
-      [K8S]: pod('web', 'DB = secret/other#password'),
+      'a.yaml': pod('a', RIGHT),
+      '.gitignore': 'out/',
       'test/a.yaml': BROKEN,
+      'other/values.yaml': MENTION,
+      'out/a.yaml': pod('a', WRONG),
+      'app/node_modules/a.yaml': pod('a', WRONG),
       '.clone/a.yaml': pod('a', WRONG),
     },
-    '. --strict',
-    /^0 .*k8s.* -R/s,
-  ],
-  [
-    'subdirectories are left out once something is checked',
-    { 'a.yaml': pod('a', RIGHT), [K8S]: pod('web', WRONG) },
     '. --strict',
     /^0 Pod shop\/a[^\n]*\n$/,
   ],

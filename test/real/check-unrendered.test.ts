@@ -102,12 +102,24 @@ function placeOf(files: Files, text: string): string {
   return assert.fail(text);
 }
 
+/** The layouts with a chart or an overlay that can't be rendered. */
+const FAILING: Record<string, string> = {
+  'a chart whose dependencies are missing': 'web',
+  'further values of a chart with a required value': 'web/values-prod.yaml',
+  'a template of that chart': 'web',
+  'a patch with a misspelt name': 'prod',
+  'a JSON patch for a remote base': 'prod',
+};
+
 for (const [layout, filesWith] of Object.entries(LAYOUTS)) {
-  test(`${layout}: a correct line passes and is listed, and an invalid one fails with its location`, async () => {
+  const failing = FAILING[layout];
+  test(`${layout}: a correct line ${failing ? 'fails until it is excluded' : 'passes and is listed'}, and an invalid one fails with its location`, async () => {
     const place = placeOf(filesWith(WRONG), WRONG);
-    const passed = await check(filesWith(RIGHT), '-R . --strict --accept not-checked');
-    assert.match(passed, /^0 Checked 0 workloads in full\. 1 input that requests secrets was not/);
-    assert.ok(passed.includes(`${place.replace(/:.*/, '')} (checked only for syntax)`), passed);
+    const listed = await check(filesWith(RIGHT), '-R . --strict --accept not-checked');
+    assert.match(listed, /^. Checked 0 workloads in full\. 1 input that requests secrets was not/);
+    assert.ok(listed.includes(`${place.replace(/:.*/, '')} (checked only for syntax)`), listed);
+    assert.match(listed, failing ? RegExp(`^1 .*checked: ${failing}\\. .*--exclude`, 's') : /^0 /);
+    if (failing) assert.match(await check(filesWith(RIGHT), `-R . --exclude ${failing}`), /^0 /);
     assert.match(await check(filesWith(RIGHT), '-R . --require-rendered'), /^1 .*--exclude PATH/s);
     const failed = await check(filesWith(WRONG), '-R .');
     assert.match(failed, new RegExp(`^1 .*\n  ${place}: [^\n]*\\[invalid-line\\]`, 's'));
@@ -146,7 +158,7 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
       'dev/kustomization.yaml': 'resources: [../base]',
       'prod/kustomization.yaml': '{ namespace: prod, resources: [../base, https://git.example/a] }',
     },
-    '-R . --require-rendered',
+    '-R .',
     /^1 Checked 1 workload in full\. 1 input .*\n {2}prod: it has a remote reference.*\n\n/,
   ],
   [
@@ -158,12 +170,6 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
     },
     '-R . --require-rendered',
     /^0 Checked 1 workload in full\.\n/,
-  ],
-  [
-    'an unread subdirectory fails --require-rendered',
-    { ...RENDERED, 'a.yaml': `${patch('a', RIGHT)}spec: { containers: [{ name: a }] }` },
-    '. --require-rendered',
-    /^1 .*\n {2}base: subdirectories are read only with -R/,
   ],
   [
     'an excluded file is not checked',
@@ -262,9 +268,9 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
 for (const [what, files, words, expected] of CASES)
   test(what, async () => assert.match(await check(files, words), expected));
 
-test('a kubectl that always fails is reported first, and fails --require-rendered', async () => {
+test('a kubectl that always fails is reported first, and fails the check', async () => {
   const files = { ...RENDERED, '../bin/README': '', '../bin/kubectl': { link: '/bin/false' } };
-  const output = await check(files, '-R . --require-rendered', false, '../bin');
+  const output = await check(files, '-R .', false, '../bin');
   assert.match(output, /^1 Checked 0 workloads in full\. 1 input .*\n {2}base: kubectl kustomize/);
 });
 

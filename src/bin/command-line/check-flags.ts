@@ -34,7 +34,7 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     .option('--strict', 'also fail on warnings')
     .option(
       '--require-rendered',
-      'also fail if something that requests secrets could not be rendered',
+      'also fail if something that requests secrets was checked only for syntax, such as values without their chart',
     )
     .option(
       '--accept <name>',
@@ -78,9 +78,9 @@ Other flags of helm install, such as --wait and --username, are also accepted.
 
 Examples:
   kubernetes-vault check web.yaml
-  kubernetes-vault check -R . -n shop --strict --require-rendered
+  kubernetes-vault check -R . -n shop --strict
   kubernetes-vault check overlays/prod -n shop --strict --vault
   kubernetes-vault check db ./chart -n shop -f db-values.yaml
   kubernetes-vault check db example/db --version 2.1.0 -n shop --set auth.existingSecret=from-vault.db
 
-Exit codes: 0 the check passed; 1 an error or an alarm was reported, or a warning with --strict, or an unrendered input with --require-rendered; 2 the command line is invalid, or the input or Vault cannot be read`;
+Exit codes: 0 the check passed; 1 an error or an alarm was reported, or a warning with --strict, or an input that requests secrets was not checked; 2 the command line is invalid, or the input or Vault cannot be read`;

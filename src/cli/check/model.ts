@@ -9,7 +9,7 @@ export interface Report {
   readonly coverage: Coverage;
   readonly secrets: readonly SecretResult[];
   readonly workloads: readonly WorkloadResult[];
-  readonly skipped: readonly Omit<Skipped, 'files'>[];
+  readonly skipped: readonly Pick<Skipped, 'path' | 'kind' | 'reason' | 'requestsSecrets'>[];
   readonly notes: readonly string[];
 }
 

@@ -3,6 +3,7 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { isTooOldFor } from '../../shared/kube/versions.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../shared/wire/old-kubelet.ts';
+import { HOW_TO_EXCLUDE } from '../common/inputs/all-inputs.ts';
 import { secretAt } from '../common/inputs/lookups.ts';
 import type { Rendering } from '../common/inputs/render.ts';
 import type { Skipped } from '../common/inputs/skipped.ts';
@@ -11,7 +12,14 @@ import { InputError } from '../common/manifests/input-error.ts';
 import type { Target } from '../common/model/target.ts';
 import { adviceFor } from './advice.ts';
 import { coverageOf } from './coverage.ts';
-import { distinct, locationOf, printable, type Report, type SecretResult } from './model.ts';
+import {
+  type Coverage,
+  distinct,
+  locationOf,
+  printable,
+  type Report,
+  type SecretResult,
+} from './model.ts';
 import { withScopes, workloadsOf } from './scoped-inputs.ts';
 import { sectionsFor, sectionsOfFile } from './sections.ts';
 import { examineSkipped } from './unrendered-files.ts';
@@ -31,8 +39,9 @@ interface Inputs {
   readonly skipped: readonly Skipped[];
 }
 
-const NOT_ALL_RENDERED =
-  '--require-rendered fails the check, because of the inputs at the beginning of this report. Correct the cause for each one, or check it in a separate step and skip it here with --exclude PATH (docs/how-to/check-in-ci.md#if-an-input-isnt-rendered).';
+const MAX_NAMED_INPUTS = 10;
+const HOW_TO_RENDER =
+  "Correct the cause that the beginning of this report gives for each one. If you don't deploy an input, or check it in a separate step, skip it here with --exclude PATH (docs/how-to/check-in-ci.md#if-an-input-isnt-rendered).";
 
 /** @throws InputError */
 export function report(
@@ -78,8 +87,8 @@ export function report(
     byInput.flatMap(({ withoutPods }) => withoutPods),
     examined,
   );
-  const lacksRendering = Boolean(options.requireRendered) && coverage.unrendered.length > 0;
-  if (lacksRendering) notes.push(NOT_ALL_RENDERED);
+  const refusal = refusalOfUnchecked(examined, coverage, options);
+  if (refusal) notes.push(refusal);
   const workloads = distinct(sections.map(({ workload }) => workload));
 
   const usedAccepts = new Set([
@@ -92,7 +101,7 @@ export function report(
   const objects = inputs.flatMap((input) => input.objects);
   if (real.length > 0) notes.push(adviceFor(real, objects, options));
   return {
-    ok: !lacksRendering && [...secrets, ...workloads].every(({ ok }) => ok),
+    ok: !refusal && [...secrets, ...workloads].every(({ ok }) => ok),
     coverage,
     secrets,
     workloads,
@@ -104,6 +113,30 @@ export function report(
     })),
     notes: distinct(notes),
   };
+}
+
+/**
+ * Says why the check fails, if it hasn't seen something that it must.
+ * @throws InputError if that is because Helm or kustomize is missing
+ */
+function refusalOfUnchecked(
+  skipped: readonly Skipped[],
+  { unrendered }: Coverage,
+  { requireRendered }: ReportOptions,
+): string | undefined {
+  const required = skipped.filter((one) => one.isRequired && one.requestsSecrets);
+  const withoutProgram = required.filter((one) => one.lacksProgram);
+  if (withoutProgram.length > 0) {
+    const lines = withoutProgram.map(({ path, reason }) => `${path} requests secrets: ${reason}`);
+    throw new InputError([...lines, HOW_TO_EXCLUDE].join('\n'));
+  }
+  if (requireRendered && unrendered.length > 0)
+    return `--require-rendered fails the check, because not everything that requests secrets was rendered. ${HOW_TO_RENDER}`;
+  if (required.length === 0) return undefined;
+  const paths = distinct(required.map(({ path }) => printable(path)));
+  const more =
+    paths.length > MAX_NAMED_INPUTS ? `, and ${paths.length - MAX_NAMED_INPUTS} more` : '';
+  return `The check fails, because these inputs request secrets and were not checked: ${paths.slice(0, MAX_NAMED_INPUTS).join(', ')}${more}. ${HOW_TO_RENDER}`;
 }
 
 /**

@@ -11,10 +11,10 @@ import { formatInputError, InputError } from '../common/manifests/input-error.ts
 import { hasAssumedNamespace, namespaceAssumption } from '../common/model/target.ts';
 import { formatReport } from './format.ts';
 import { printable } from './model.ts';
-import type { ReportOptions } from './report.ts';
+import { type ReportOptions, report } from './report.ts';
 import { workloadsOf } from './scoped-inputs.ts';
 import { type Trial, tryVault } from './try-vault.ts';
-import { reportWithSubfolders } from './unread-subfolders.ts';
+import { unreadSubfolders } from './unread-subfolders.ts';
 
 export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
   /** Any format other than `json` gives text. */
@@ -55,13 +55,8 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
       deps.complain(`Note: ${namespaceAssumption(command)}.\n`);
     const tried = command.vault ? await tryVault(workloads, command.show ?? [], deps) : undefined;
     const checked = tried?.workloads ?? workloads;
-    const result = await reportWithSubfolders(
-      inputs,
-      checked,
-      command,
-      deps.variables,
-      supervision,
-    );
+    const skipped = [...inputs.skipped, ...unreadSubfolders(inputs, command)];
+    const result = report({ ...inputs, skipped }, command, checked);
     const text = formatReport(result, command.output, command.recursive);
     const hasChart = inputs.renderings.some(({ lookups }) => lookups !== undefined);
     for (const note of notesOnFlags(command, hasChart)) deps.complain(`Note: ${note}\n`);

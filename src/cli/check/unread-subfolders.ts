@@ -1,37 +1,47 @@
-/** Keeps `check .` from passing silently when all manifests are in subdirectories. */
-import type { Environment } from '../../shared/base/user-text.ts';
-import { type Inputs, readSubfolders, unreadSubfolders } from '../common/inputs/all-inputs.ts';
-import type { Supervision } from '../common/inputs/discovery/render-found.ts';
+/** Keeps `check DIR` from passing although a subdirectory requests secrets. */
+import { existsSync, realpathSync } from 'node:fs';
+import type { Inputs } from '../common/inputs/all-inputs.ts';
+import { Kustomizations } from '../common/inputs/discovery/kustomizations.ts';
+import { subfoldersWithRequests } from '../common/inputs/discovery/subfolders.ts';
+import { isExcluded, rootOf } from '../common/inputs/discovery/tree.ts';
 import type { Input } from '../common/inputs/inputs.ts';
+import { isChartFolder, pathsOf, releaseOf } from '../common/inputs/operands.ts';
+import { isFolder } from '../common/inputs/paths.ts';
 import type { Skipped } from '../common/inputs/skipped.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
-import type { Report } from './model.ts';
-import { type ReportOptions, report } from './report.ts';
+import { fileRequestsSecrets } from './unrendered-files.ts';
 
-const NOT_READ = 'subdirectories are read only with -R';
-const READ_ANYWAY =
-  'Note: no workload was found, so --strict looked for errors in the subdirectories. To check them every time, add -R.';
+export function unreadSubfolders(inputs: Inputs, command: Input): Skipped[] {
+  if (command.recursive || releaseOf(command)) return [];
+  const folders = pathsOf(command).filter((path) => isFolder(path) && !isChartFolder(path));
+  let read: ReadonlySet<string> | undefined;
+  const skips = (path: string): boolean => {
+    read ??= pathsRead(inputs, folders);
+    return read.has(path) || isExcluded(path, command.exclude);
+  };
+  const requestsSecrets = (file: string): boolean =>
+    !isExcluded(file, command.exclude) && fileRequestsSecrets(file);
+  return folders
+    .flatMap((folder) => subfoldersWithRequests(folder, { skips, requestsSecrets }))
+    .map((subfolder) => ({
+      ...subfolder,
+      kind: 'not-read',
+      reason: 'subdirectories are read only with -R',
+      isRequired: true,
+    }));
+}
 
-/** @throws InputError */
-export async function reportWithSubfolders(
-  inputs: Inputs,
-  checked: readonly CheckedWorkload[],
-  command: Input & ReportOptions,
-  variables: Environment,
-  supervision: Supervision,
-): Promise<Report> {
-  const result = report(inputs, command, checked);
-  const { full, partial } = result.coverage;
-  const isEmpty = result.ok && result.secrets.length + full + partial === 0;
-  const unread = (isEmpty || command.requireRendered ? unreadSubfolders(command) : []).map(
-    (path): Skipped => ({ path, kind: 'not-read', reason: NOT_READ, requestsSecrets: true }),
-  );
-  if (unread.length === 0) return result;
-  if (isEmpty && command.strict) {
-    // A pipeline with working manifests must keep passing, so warnings don't count.
-    const all = await readSubfolders(command, variables, supervision);
-    const whole = report(all, { ...command, strict: false, requireRendered: false });
-    if (!whole.ok) return { ...whole, notes: [...whole.notes, READ_ANYWAY] };
-  }
-  return report({ ...inputs, skipped: [...inputs.skipped, ...unread] }, command, checked);
+/** @param folders each gets a search of its own */
+function pathsRead({ renderings, skipped }: Inputs, folders: readonly string[]): Set<string> {
+  const real = (paths: readonly string[]): string[] =>
+    [...new Set(paths)].filter((path) => existsSync(path)).map((path) => realpathSync.native(path));
+  const sources = renderings.flatMap((rendering) => rendering.sources ?? []);
+  const rendered = (kind: 'chart' | 'kustomization'): string[] =>
+    real(sources.flatMap(({ input }) => (input?.kind === kind ? input.path : [])));
+  return new Set([
+    ...real(folders),
+    ...real(sources.map(({ file }) => file)),
+    ...real(skipped.flatMap(({ files = [] }) => files)),
+    ...rendered('chart'),
+    ...rendered('kustomization').flatMap((one) => new Kustomizations(rootOf(one)).filesOf(one)),
+  ]);
 }

@@ -74,6 +74,11 @@ export function examineSkipped(
   return examined;
 }
 
+export function fileRequestsSecrets(file: string): boolean {
+  const parsed = parseFile(file);
+  return findingsIn(parsed, parsed.hasWriter).length > 0;
+}
+
 interface ParsedFile {
   readonly file: string;
   readonly nodes: readonly Node[];

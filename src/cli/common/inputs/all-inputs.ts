@@ -5,8 +5,9 @@ import type { Environment } from '../../../shared/base/user-text.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { isManifestName } from '../manifests/manifest-files.ts';
 import type { Target } from '../model/target.ts';
-import { discover, type Found, isComponent, subfoldersWithRequests } from './discovery/discover.ts';
+import { discover, type Found, isComponent } from './discovery/discover.ts';
 import { type Result, renderFound, type Supervision } from './discovery/render-found.ts';
+import { subfoldersWithRequests } from './discovery/subfolders.ts';
 import { isExcluded } from './discovery/tree.ts';
 import {
   type Input,
@@ -22,6 +23,9 @@ import { folderOf, isFile, isFolder, isKustomization } from './paths.ts';
 import { readPlainFile } from './plain-files.ts';
 import { type Rendering, render } from './render.ts';
 import type { Skipped } from './skipped.ts';
+
+export const HOW_TO_EXCLUDE =
+  "To skip a file or directory that you don't deploy, add --exclude PATH.";
 
 export interface Inputs {
   /** One for all plain files, and one for each kustomization and chart. */
@@ -72,44 +76,7 @@ export async function readInputs(
     throw noObjectsIn(folder);
   return inputsOf(
     [...named.flat(), ...found, ...(isNamedPipe(input) ? takenForRelease(input) : [])],
-    isRecursive ? ["To skip a file or directory that you don't deploy, add --exclude PATH."] : [],
-  );
-}
-
-/** The subdirectories that ask for secrets, and that were left out because `-R` is missing. */
-export function unreadSubfolders(input: Input): string[] {
-  return shallowFolders(input)
-    .flatMap(subfoldersWithRequests)
-    .filter((path) => !isExcluded(resolve(path), input.exclude));
-}
-
-/**
- * Reads those subdirectories. The user hasn't asked for them, so a broken file counts only if it asks for secrets.
- * @throws InputError
- */
-export async function readSubfolders(
-  input: Input & Target,
-  variables: Environment,
-  supervision: Supervision,
-): Promise<Inputs> {
-  const found = discover(shallowFolders(input), {
-    isRecursive: true,
-    skipsHidden: true,
-    exclude: input.exclude,
-  });
-  const results = await renderFound(found, {
-    ...input,
-    ...supervision,
-    variables,
-    valueFlags: capabilitiesIn(input),
-  });
-  return inputsOf(results.filter((one) => !('error' in one) || one.breaksSecrets));
-}
-
-function shallowFolders(input: Input): string[] {
-  if (input.recursive || releaseOf(input)) return [];
-  return pathsOf(input).filter(
-    (path) => isFolder(path) && !isKustomization(path) && !isChartFolder(path),
+    isRecursive ? [HOW_TO_EXCLUDE] : [],
   );
 }
 
@@ -118,7 +85,7 @@ function readFolder(folder: string, { exclude }: Input): Result[] {
   const results = manifestsIn(folder)
     .filter((file) => !isExcluded(resolve(file), exclude))
     .map(readPlainFile);
-  if (results.every((one) => 'reason' in one) && subfoldersWithRequests(folder).length === 0)
+  if (results.every((one) => 'reason' in one) && !hasRequestsBelow(folder))
     throw noObjectsIn(folder, ', or add -R');
   return results;
 }
@@ -131,7 +98,7 @@ function takenForRelease({ operands }: Input): Skipped[] {
     isKustomization(path) ||
     isChartFolder(path) ||
     manifestsIn(path).some((file) => 'source' in readPlainFile(file));
-  if (!hasManifests && subfoldersWithRequests(path).length === 0) return [];
+  if (!hasManifests && !hasRequestsBelow(path)) return [];
   return [
     {
       path,
@@ -142,7 +109,7 @@ function takenForRelease({ operands }: Input): Skipped[] {
 }
 
 /** @throws InputError with all broken files */
-function inputsOf(results: readonly Result[], advice: readonly string[] = []): Inputs {
+function inputsOf(results: readonly Result[], advice: readonly string[]): Inputs {
   const errors = new Set(results.flatMap((one) => ('error' in one ? one.error : [])));
   if (errors.size > 0) throw new InputError([...errors, ...advice].join('\n'));
   const plain = results.filter((one) => 'source' in one);
@@ -153,6 +120,8 @@ function inputsOf(results: readonly Result[], advice: readonly string[] = []): I
   };
 }
 
+const hasRequestsBelow = (folder: string): boolean =>
+  subfoldersWithRequests(folder).some(({ requestsSecrets }) => requestsSecrets);
 const isOtherFile = (one: Result | Found): boolean =>
   'kind' in one && one.kind === 'not-a-manifest';
 const isEmptyManifest = (path: string): boolean =>

@@ -18,8 +18,6 @@ export interface PlainFile {
 /** A manifest or a chart with a syntax error. It fails the check. */
 export interface Broken {
   readonly error: string;
-  /** Whether the error is in a file that asks for secrets, rather than in another file or in this machine. */
-  readonly breaksSecrets: boolean;
 }
 
 export const MAX_FILE_BYTES = 64 * 2 ** 20;
@@ -50,14 +48,13 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
     bytes = readFileSync(file);
     text = decodeUnicode(bytes);
   } catch (error) {
-    return { error: `cannot read ${file} (${codeOf(error)})`, breaksSecrets: false };
+    return { error: `cannot read ${file} (${codeOf(error)})` };
   }
   const invalid = invalidBytesIn(bytes, text);
   if (invalid !== undefined) {
     const words = legible(text);
-    const breaksSecrets = asksForSecrets(words);
-    if (breaksSecrets || TYPE_KEYS.every((key) => key.test(words)))
-      return { error: `cannot read ${file}: ${invalid}`, breaksSecrets };
+    if (asksForSecrets(words) || TYPE_KEYS.every((key) => key.test(words)))
+      return { error: `cannot read ${file}: ${invalid}` };
   }
   // A kustomization may omit its kind.
   const typeKeys = TYPE_KEYS.filter((key) => isKustomizationFile(file) || key.test(text)).length;
@@ -77,7 +74,7 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
     if (typeKeys === TYPE_KEYS.length || TOP_LEVEL_TYPE_KEY.test(text)) {
       if (isForeignTemplate(text)) return notRead(FOREIGN_TEMPLATE);
       if (!isManifestName(file)) return notRead(error.message);
-      return { error: error.message, breaksSecrets: asksForSecrets(text) };
+      return { error: error.message };
     }
   }
   return isManifestName(file) && asksForSecrets(text)

@@ -1,4 +1,9 @@
-/** A file or directory that was not rendered. Only the syntax of its files can fail the check. */
+import { InputError } from '../manifests/input-error.ts';
+
+/** A library chart or a component can't be rendered alone. Like values, it may be for an input that lives elsewhere. */
+export class ReusablePartError extends InputError {}
+
+/** A file or directory that was not rendered. */
 export interface Skipped {
   readonly path: string;
   /**
@@ -13,4 +18,8 @@ export interface Skipped {
   readonly files?: readonly string[];
   /** Undefined until its files have been examined, or if they can't be. */
   readonly requestsSecrets?: boolean | undefined;
+  /** Whether it fails the check if it requests secrets, as a chart, an overlay or a subdirectory does. */
+  readonly isRequired?: boolean;
+  /** Whether the program that would render it is not installed. */
+  readonly lacksProgram?: boolean;
 }

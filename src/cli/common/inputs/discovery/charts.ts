@@ -15,7 +15,7 @@ import {
   skippedFile,
 } from '../plain-files.ts';
 import { type Rendering, render, renderOnce } from '../render.ts';
-import type { Skipped } from '../skipped.ts';
+import { ReusablePartError, type Skipped } from '../skipped.ts';
 import { filesUnder, parentsOf, targetIn } from './tree.ts';
 
 export interface FoundChart {
@@ -60,7 +60,8 @@ export async function renderChart(
   limits: Limits,
 ): Promise<Rendering | Skipped | Broken> {
   const { files, mayHaveSchema, isLibrary } = inspectChart(root, chart);
-  if (isLibrary) throw new InputError('it is a library chart, which only other charts can render');
+  if (isLibrary)
+    throw new ReusablePartError('it is a library chart, which only other charts can render');
   const release = {
     name: releaseNameFor(chart),
     chart: shown(chart).replace(/^-/, './-'),
@@ -87,8 +88,7 @@ export async function renderChart(
 
   const { failure } = rendering;
   if (failure === undefined) return rendering;
-  if (asks && SYNTAX_ERROR.test(failure))
-    return { error: `${shown(chart)}: ${failure}`, breaksSecrets: true };
+  if (asks && SYNTAX_ERROR.test(failure)) return { error: `${shown(chart)}: ${failure}` };
   throw new InputError(reasonFor(failure));
 }
 
@@ -111,7 +111,8 @@ function reasonFor(failure: string): string {
     return "Helm before 3.16 can't be prevented from downloading what a chart's schema refers to";
   if (failure.includes('missing in charts/ directory'))
     return 'its dependencies are missing. Run helm dependency build first';
-  return failure.replace(/^.*?Error: /s, 'Helm failed: ').replace(/\s+/g, ' ');
+  const message = failure.replace(/^.*?Error: /s, '').replace(/\s+/g, ' ');
+  return `Helm failed: ${message.replace(/\.$/, '')}. If it requires other values, run kubernetes-vault check RELEASE CHART -f VALUES`;
 }
 
 /**

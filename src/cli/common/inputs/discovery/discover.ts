@@ -35,7 +35,6 @@ export type Found = FoundChart | FoundOverlay | PlainFile | Skipped | Broken;
 interface Options {
   /** Without it, a named file with complete objects is checked as it is written, even if an overlay changes it. */
   readonly isRecursive: boolean;
-  readonly skipsHidden?: boolean;
   readonly exclude: readonly string[] | undefined;
 }
 
@@ -55,11 +54,10 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
   const unreadable: Skipped[] = [];
   const isIncluded = (path: string): boolean => !isExcluded(path, options.exclude);
   const named = new Set(paths.filter(isFile));
-  const listed = paths.filter(isFolder).flatMap((folder) =>
-    filesUnder(folder, (one) => unreadable.push(one))
-      .filter((file) => isYamlOrTemplateName(file) || isKustomizationFile(file) || isFolder(file))
-      .filter((file) => !(options.skipsHidden && file.includes('/.', folder.length))),
-  );
+  const listed = paths
+    .filter(isFolder)
+    .flatMap((folder) => filesUnder(folder, (one) => unreadable.push(one)))
+    .filter((file) => isYamlOrTemplateName(file) || isKustomizationFile(file) || isFolder(file));
   const kustomizations = new Kustomizations(root);
   // An overlay can be anywhere in the tree. Without a repository, that tree may be the whole home directory.
   const mayBeUsed = (file: string): boolean =>
@@ -153,23 +151,6 @@ function hasValuesToCheck(root: string, chart: string, file: string): boolean {
   if (!isValuesFile(chart, file) || isPartOf(chart, file) || chartAround(root, file) !== chart)
     return false;
   return targetIn(root, file) !== undefined && isFile(file) && 'reason' in readPlainFile(file);
-}
-
-/** The subdirectories in which a file seems to ask for secrets. Hidden ones belong to tools, or to other checkouts. */
-export function subfoldersWithRequests(path: string): string[] {
-  const folder = realpathSync.native(path);
-  const root = rootOf(folder);
-  const files = filesUnder(folder).filter(
-    (file) => dirname(file) !== folder && !file.includes('/.', folder.length),
-  );
-  const asks = (file: string): boolean =>
-    isYamlOrTemplateName(file) &&
-    targetIn(root, file) !== undefined &&
-    isFile(file) &&
-    fileAsksForSecrets(file);
-  return [...Map.groupBy(files, (file) => file.slice(0, file.indexOf('/', folder.length + 1)))]
-    .filter(([, some]) => some.some(asks))
-    .map(([subfolder]) => shown(subfolder));
 }
 
 /** Whether this is the file of a kustomize component, which can't be rendered alone. */

@@ -83,6 +83,11 @@ export class Kustomizations {
     return [...all];
   }
 
+  /** The files that the kustomization and its bases load, including their own. */
+  filesOf(folder: string): string[] {
+    return this.withBases(folder).flatMap((one) => [...one.resources, ...one.otherFiles]);
+  }
+
   /**
    * Whether kustomize must be allowed to load files from outside a kustomization's directory, as Flux allows it. That is safe
    * only if every path is known to stay in the tree.

@@ -7,7 +7,7 @@ import type { Limits } from '../limits.ts';
 import { isFile, isKustomizationFile, shown } from '../paths.ts';
 import { type Broken, fileAsksForSecrets, type PlainFile, readPlainFile } from '../plain-files.ts';
 import type { Rendering } from '../render.ts';
-import type { Skipped } from '../skipped.ts';
+import { ReusablePartError, type Skipped } from '../skipped.ts';
 import { type FoundChart, filesOfChart, type RenderOptions, renderChart } from './charts.ts';
 import type { Found, FoundOverlay } from './discover.ts';
 
@@ -77,16 +77,15 @@ async function renderJob(
     ];
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    // With only a note, a pipeline without Helm would pass forever, and check nothing.
-    if (error instanceof MissingProgramError && filesOf(job).some(fileAsksForSecrets))
-      return [{ error: error.message, breaksSecrets: false }];
     const values = 'chart' in job ? job.values : undefined;
     if (values && fileAsksForSecrets(values) && /^Error: failed to parse /m.test(error.message))
-      return [{ error: error.message, breaksSecrets: true }];
+      return [{ error: error.message }];
     const note = {
       kind: 'not-rendered',
       reason: error.message,
       files: filesOf(job).filter(isFile).map(shown),
+      isRequired: !(error instanceof ReusablePartError),
+      lacksProgram: error instanceof MissingProgramError,
     } as const;
     if ('chart' in job) return [{ path: shown(job.values ?? job.chart), ...note }];
     return [{ path: shown(job.overlay), ...note }, ...checkableParts(job)];
@@ -100,7 +99,7 @@ function renderOverlay(
   limits: Limits,
 ): Promise<Rendering> {
   if (kustomizations.at(overlay).isComponent)
-    throw new InputError('it is a component, and no kustomization that was found uses it');
+    throw new ReusablePartError('it is a component, and no kustomization that was found uses it');
   for (const { folder, obstacles } of kustomizations.withBases(overlay)) {
     if (obstacles.length === 0) continue;
     const subject = folder === overlay ? 'it' : `its base ${shown(folder)}`;
@@ -135,7 +134,5 @@ function checkableParts({ overlay, kustomizations }: FoundOverlay): Found[] {
 
 function filesOf(job: Job): string[] {
   if ('chart' in job) return filesOfChart(job);
-  return job.kustomizations
-    .withBases(job.overlay)
-    .flatMap((one) => [...one.resources, ...one.otherFiles]);
+  return job.kustomizations.filesOf(job.overlay);
 }

@@ -5,7 +5,7 @@ import { codeOf } from '../../../../shared/base/errors.ts';
 import { has, isFolder, isWithin, shown } from '../paths.ts';
 import type { Skipped } from '../skipped.ts';
 
-const IGNORED = ['.git', 'node_modules'];
+export const IGNORED: readonly string[] = ['.git', 'node_modules'];
 
 /** The directories that contain the path, from the outermost to the innermost. */
 export function parentsOf(path: string): string[] {
