@@ -1,10 +1,10 @@
-import { concurrencyLimit } from '../pod/base/concurrency-limit.ts';
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
 import { ownFolderOf } from '../pod/secrets/plan/own-folder.ts';
 import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { SecretReader } from '../pod/secrets/read/reader.ts';
 import { deletionCheckAt } from '../pod/secrets/refresh/scheduled-deletion.ts';
+import { concurrencyLimit } from '../shared/base/concurrency-limit.ts';
 import { NO_CHANGE, type SecretChange } from '../shared/wire/secret-changes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { type Api, UnavailableError } from './api.ts';

@@ -1,11 +1,11 @@
 /** Decides when each entry is refreshed, so that failing entries neither delay the others nor flood Vault. */
 import { setMaxListeners } from 'node:events';
-import { concurrencyLimit, type InTurn } from '../pod/base/concurrency-limit.ts';
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
 import { refreshDelayMs } from '../pod/credential/renewal.ts';
 import { RETRY_BACKOFF } from '../pod/secrets/refresh/refresher.ts';
 import { backoffDelay } from '../shared/base/backoff.ts';
 import { pause } from '../shared/base/clock.ts';
+import { concurrencyLimit, type InTurn } from '../shared/base/concurrency-limit.ts';
 import { TokenBucket } from '../shared/base/token-bucket.ts';
 import type { Outcome } from './entry-keeper.ts';
 

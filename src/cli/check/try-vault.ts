@@ -5,7 +5,9 @@ import { TemplateError } from '../../pod/secrets/template/template.ts';
 import { findOutput, hasSameContent, type Output } from '../../pod/secrets/write/outputs.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
-import { type Caller, logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
+import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
+import { POOL_SIZE } from '../common/caller/pool.ts';
+import { type Rendering, readAhead } from '../common/caller/read-ahead.ts';
 import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from '../common/caller/render.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../common/lint/finding.ts';
 import { isInFolder, type OwnFolder } from '../common/lint/own-folder.ts';
@@ -40,11 +42,11 @@ export async function tryVault(
   namesToShow: readonly string[],
   deps: VaultDeps,
 ): Promise<Trial> {
-  using caller = await logInAsCaller(deps);
+  using caller = await logInAsReader(deps);
   const workloads: CheckedWorkload[] = [];
   const contents = new Map<string, Buffer[]>(namesToShow.map((name) => [name, []]));
-  for (const workload of checked) {
-    const { findings, outputs } = await tryWorkload(workload, namesToShow, caller);
+  for await (const { workload, ...rendering } of withSecretsRead(checked, caller)) {
+    const { findings, outputs } = await tryWorkload(workload, namesToShow, rendering);
     // No grant helps with a path that has no engine.
     const lacksEngine = outputs.some(({ error }) => error instanceof NoEngineError);
     const earlier = workload.findings.filter(
@@ -61,14 +63,26 @@ export async function tryVault(
   return { workloads, contents };
 }
 
+/** Reads ahead for enough workloads to fill the pool, and not for all, whose secrets might not fit into memory. */
+async function* withSecretsRead(checked: readonly CheckedWorkload[], caller: Caller) {
+  for (let at = 0; at < checked.length; at += POOL_SIZE) {
+    const batch = checked.slice(at, at + POOL_SIZE).map((workload) => {
+      const { files, environment } = workload;
+      const renderer = new CallerRenderer(caller, files, environment);
+      const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, workload);
+      return { workload, renderer, guard, files };
+    });
+    await readAhead(batch);
+    yield* batch;
+  }
+}
+
 async function tryWorkload(
   checked: CheckedWorkload,
   namesToShow: readonly string[],
-  caller: Caller,
+  { renderer, guard }: Rendering,
 ): Promise<{ findings: Finding[]; outputs: Output[] }> {
-  const { workload, files, environment, folder, layout, locate, entries = [] } = checked;
-  const renderer = new CallerRenderer(caller, files, environment);
-  const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, { folder, layout });
+  const { workload, files, locate, entries = [] } = checked;
   const outputs = await renderer.render(guard);
   const findings: Finding[] = [
     ...renderer.warnings.map(({ message, template = '' }) => ({

@@ -8,7 +8,7 @@ import { providing } from '../common/model/writer-entries.ts';
 import type { App } from './app.ts';
 import { Expander } from './expander.ts';
 import { projectionsOf } from './real-secrets.ts';
-import { type RenderContext, warnLeftOut } from './values.ts';
+import { type RenderContext, type Selection, warnLeftOut } from './values.ts';
 
 export interface Files {
   readonly files: readonly RenderedFile[];
@@ -45,21 +45,29 @@ export async function renderFiles(
       paths.set(...pair);
   };
 
-  for (const file of app.files) {
-    const { path, source } = file;
-    const isWanted =
-      source.kind === 'volume'
-        ? mountsOf(source.name).length > 0
-        : source.kind !== 'variables' && app.fileMounts.length > 0 && !skip.includes(path);
-    if (!isWanted) continue;
+  const wanted = app.files.filter(({ path, source }) =>
+    source.kind === 'volume'
+      ? mountsOf(source.name).length > 0
+      : source.kind !== 'variables' && app.fileMounts.length > 0 && !skip.includes(path),
+  );
+  const volumes = app.volumes.filter(({ name }) => mountsOf(name).length > 0);
+  const projections = volumes.flatMap((one) => projectionsOf(one, app.realSecrets));
+  await values.readAhead([...wanted, ...projections.map(sourcesOf)]);
+  for (const file of wanted) {
+    const { source } = file;
     const rendered = await values.renderFile(file);
     problems.push(...rendered.problems);
     if (source.kind === 'volume') addVolume(source.name, rendered.files.map(withoutVolumeName));
     else rendered.files.forEach(addFile);
   }
-  for (const volume of app.volumes.filter(({ name }) => mountsOf(name).length > 0))
+  for (const volume of volumes)
     addVolume(volume.name, await renderRealSecrets(volume, app, context));
   return { files, paths };
+}
+
+function sourcesOf({ secret, ...rest }: ReturnType<typeof projectionsOf>[number]): Selection {
+  const keys = listOf(rest, 'items').map(({ key }) => String(key));
+  return { secret, select: keys.length > 0 ? providing(secret.entry, keys) : () => true };
 }
 
 function withoutVolumeName(file: RenderedFile): RenderedFile {
@@ -74,15 +82,14 @@ async function renderRealSecrets(
 ): Promise<RenderedFile[]> {
   const byPath = new Map<string, RenderedFile>();
   const problems: string[] = [];
-  for (const { secret, optional, defaultMode, ...rest } of projectionsOf(volume, realSecrets)) {
+  for (const projection of projectionsOf(volume, realSecrets)) {
+    const { secret, optional, defaultMode, ...rest } = projection;
     const items = listOf(rest, 'items');
-    const keys = items.map(({ key }) => String(key));
-    const select = keys.length > 0 ? providing(secret.entry, keys) : () => true;
-    const rendered = await context.values.renderSecret(secret, select);
+    const rendered = await context.values.renderSecret(sourcesOf(projection));
     problems.push(...rendered.problems);
     if (rendered.problems.length > 0) continue;
     const wanted =
-      keys.length > 0 ? items : rendered.files.map((one) => ({ ...one, key: one.path }));
+      items.length > 0 ? items : rendered.files.map((one) => ({ ...one, key: one.path }));
     for (const item of wanted) {
       const [key, path] = [String(item.key), String(item.path)];
       const file = rendered.files.find((one) => one.path === key);

@@ -1,5 +1,6 @@
 /** Gives a container's variables their values. */
 
+import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { listedKeys, providing } from '../common/model/writer-entries.ts';
 import type { App } from './app.ts';
@@ -7,7 +8,7 @@ import { Expander } from './expander.ts';
 import { isRiskyVariable } from './guards.ts';
 import { type Refused, riskOf } from './refusal.ts';
 import { BINARY, isBinary } from './unusable.ts';
-import { type RenderContext, type Rendered, warnLeftOut } from './values.ts';
+import { type RenderContext, type Rendered, type Selection, warnLeftOut } from './values.ts';
 import { type Variable, variablesOf } from './variables.ts';
 
 interface Context extends RenderContext {
@@ -22,10 +23,21 @@ export async function renderVariables(
   app: App,
   context: Context,
 ): Promise<{ variables: Map<string, string>; names: string[]; refused: Refused[] }> {
-  const { skip, allowVariable } = context;
+  const { skip, values } = context;
+  const declared = variablesOf(app, skip);
+  await values.readAhead(
+    declared.flatMap((one) => (one.kind === 'all-keys' ? unlistedKeys(one) : [])),
+  );
   const planned: Variable[] = [];
-  for (const one of variablesOf(app, skip))
+  for (const one of declared)
     planned.push(...(one.kind === 'all-keys' ? await keysOf(one, context) : [one]));
+  const wanted = planned.filter(({ name }) => !skip.includes(name) && isAllowed(name, context));
+  await values.readAhead(
+    wanted.flatMap<PlannedFile | Selection>((one) => {
+      if (one.kind === 'key') return sourcesOfKey(one);
+      return one.kind === 'vault' ? fileOf(one) : [];
+    }),
+  );
   const variables = new Map<string, string>();
   const expander = new Expander(variables);
   const replaced = replacedAmong(planned);
@@ -39,13 +51,28 @@ export async function renderVariables(
       if (replaced.has(variable)) continue;
       if (variable.isOptional) warnLeftOut(name, [variable.reason], context);
       else refused.push(variable);
-    } else if (!isRiskyVariable(name) || allowVariable.includes(name))
-      value = await renderVariable(variable, expander, context);
+    } else if (isAllowed(name, context)) value = await renderVariable(variable, expander, context);
     else if (isDispensable(variable)) warnLeftOut(name, [riskOf([name])], context);
     else refused.push({ name });
     if (value !== undefined) variables.set(name, value);
   }
   return { variables, names: planned.map(({ name }) => name), refused };
+}
+
+function isAllowed(name: string, { allowVariable }: Context): boolean {
+  return !isRiskyVariable(name) || allowVariable.includes(name);
+}
+
+function unlistedKeys({ secret }: OfKind<'all-keys'>): Selection {
+  return { secret, select: ({ key }) => key === undefined };
+}
+
+function sourcesOfKey({ secret, key }: OfKind<'key'>): Selection {
+  return { secret, select: providing(secret.entry, [key]) };
+}
+
+function fileOf({ name: path, file }: OfKind<'vault'>): PlannedFile {
+  return { path, mode: undefined, source: { kind: 'variables', variables: [{ ...file, path }] } };
 }
 
 /** The variables for which a later one has the same name, and no variable refers to the value before that. */
@@ -64,7 +91,7 @@ function replacedAmong(planned: readonly Variable[]): Set<Variable> {
 /** Only Vault knows which keys the sources in `from` add. */
 async function keysOf(all: OfKind<'all-keys'>, context: Context): Promise<Variable[]> {
   const { secret, prefix, isOptional } = all;
-  const from = await context.values.renderSecret(secret, ({ key }) => key === undefined);
+  const from = await context.values.renderSecret(unlistedKeys(all));
   report(all, from.problems, context);
   const keys = new Set([...from.files.map(({ path }) => path), ...listedKeys(secret.entry)]);
   if (isOptional && from.problems.length > 0) return [];
@@ -90,8 +117,7 @@ async function renderVariable(
     case 'key':
       return textOf(variable, await renderKey(variable, context), context);
     case 'vault': {
-      const source = { kind: 'variables', variables: [{ ...variable.file, path: name }] } as const;
-      const rendered = await context.values.renderFile({ path: name, mode: undefined, source });
+      const rendered = await context.values.renderFile(fileOf(variable));
       const value = textOf(variable, rendered, context);
       // The kubelet skips an empty value, and only a required variable is defined as empty beforehand.
       return value === '' && variable.isOptional && !rendered.isNotIssued ? undefined : value;
@@ -101,11 +127,9 @@ async function renderVariable(
   }
 }
 
-async function renderKey(
-  { name, secret, key, isOptional }: OfKind<'key'>,
-  { values }: Context,
-): Promise<Rendered> {
-  const rendered = await values.renderSecret(secret, providing(secret.entry, [key]));
+async function renderKey(variable: OfKind<'key'>, { values }: Context): Promise<Rendered> {
+  const { name, secret, key, isOptional } = variable;
+  const rendered = await values.renderSecret(sourcesOfKey(variable));
   if (rendered.problems.length > 0) return rendered;
   const failure = (why: string) => ({ ...rendered, files: [], problems: [`${name}: ${why}`] });
   const files = rendered.files.filter(({ path }) => path === key);

@@ -2,7 +2,7 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import { type Caller, logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
+import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
 import { type Input, namespaceOf, readInput } from '../common/inputs/inputs.ts';
 import { type Operands, pathsOf, releaseOf, separateChart } from '../common/inputs/operands.ts';
 import { isFile, isFolder } from '../common/inputs/paths.ts';
@@ -67,7 +67,7 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
 
   // These are undone in reverse: the files first, then the leases, and only then can a signal end this process.
   await using atEnd = new AsyncDisposableStack();
-  const caller = atEnd.use(await logInAsCaller(deps));
+  const caller = atEnd.use(await logInAsReader(deps));
   const supervisor = atEnd.use(new Supervisor());
   const folder = namespaceFolder(command.folder ?? DEFAULT_LAYOUT, namespace);
   const reader = atEnd.use(new GuardedReader({ caller, consent: command, folder, say }));

@@ -5,6 +5,7 @@ import type { RenderedFile } from '../../pod/secrets/write/render.ts';
 import type { Source } from '../../writer/sources.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
 import type { Caller } from '../common/caller/login.ts';
+import { type Rendering, readAhead } from '../common/caller/read-ahead.ts';
 import { CallerRenderer } from '../common/caller/render.ts';
 import type { App } from './app.ts';
 import { type GuardedReader, NEEDS_POD, NotIssuedError } from './guarded-reader.ts';
@@ -16,6 +17,12 @@ export interface Rendered {
   readonly problems: readonly string[];
   /** Whether it has failed because the caller has not allowed a new credential. */
   readonly isNotIssued: boolean;
+}
+
+/** The sources of a real Secret that something needs. */
+export interface Selection {
+  readonly secret: RealSecret;
+  readonly select: (source: Source) => boolean;
 }
 
 export class Values {
@@ -37,31 +44,56 @@ export class Values {
     );
   }
 
+  /** @param wanted only what will be rendered, because it is read from Vault */
+  readAhead(wanted: readonly (PlannedFile | Selection)[]): Promise<void> {
+    const filesOf = (one: PlannedFile | Selection) => {
+      if ('secret' in one) return selectedSources(one).map(({ file }) => file);
+      return problemWith(one) ? [] : one;
+    };
+    const byRenderer = Map.groupBy(wanted, (one) =>
+      'secret' in one ? this.#rendererOf(one.secret) : this.#ofPod,
+    );
+    return readAhead(
+      [...byRenderer].map(([renderer, all]) => this.#rendering(renderer, all.flatMap(filesOf))),
+    );
+  }
+
   async renderFile(file: PlannedFile): Promise<Rendered> {
-    const problem = file.source.kind === 'template' && whyUnusable(file.source.template.source);
+    const problem = problemWith(file);
     if (problem)
       return { files: [], problems: [`${file.path}: its template ${problem}`], isNotIssued: false };
-    const renderer = this.#ofPod;
-    const outputs = await renderer.render((one) => this.#reader.load(one, renderer), [file]);
-    return resultOf(outputs, renderer);
+    const { renderer, guard, files } = this.#rendering(this.#ofPod, [file]);
+    return resultOf(await renderer.render(guard, files), renderer);
   }
 
   /** Returns a file for each key. Only the selected sources are read. */
-  async renderSecret(secret: RealSecret, select: (source: Source) => boolean): Promise<Rendered> {
-    const { id, entry, sources, environment } = secret;
+  async renderSecret(selection: Selection): Promise<Rendered> {
+    const { id, entry, sources } = selection.secret;
     if (sources instanceof Error)
       return { files: [], problems: [`the entry ${id}: ${sources.message}`], isNotIssued: false };
-    const files = sources.map(({ file }) => file);
-    const renderer =
-      this.#ofSecrets.get(secret) ?? new CallerRenderer(this.#caller, files, environment);
-    this.#ofSecrets.set(secret, renderer);
-    const outputs = await renderer.renderEntry(
-      (one) => this.#reader.load(one, renderer),
-      entry,
-      sources.filter(select),
-    );
-    return resultOf(outputs, renderer);
+    const { renderer, guard } = this.#rendering(this.#rendererOf(selection.secret), []);
+    return resultOf(await renderer.renderEntry(guard, entry, selectedSources(selection)), renderer);
   }
+
+  #rendererOf(secret: RealSecret): CallerRenderer {
+    const files = selectedSources({ secret, select: () => true }).map(({ file }) => file);
+    const renderer =
+      this.#ofSecrets.get(secret) ?? new CallerRenderer(this.#caller, files, secret.environment);
+    this.#ofSecrets.set(secret, renderer);
+    return renderer;
+  }
+
+  #rendering(renderer: CallerRenderer, files: readonly PlannedFile[]): Rendering {
+    return { renderer, files, guard: (one) => this.#reader.load(one, renderer) };
+  }
+}
+
+function problemWith({ source }: PlannedFile): string | undefined {
+  return source.kind === 'template' ? whyUnusable(source.template.source) : undefined;
+}
+
+function selectedSources({ secret: { sources }, select }: Selection): Source[] {
+  return sources instanceof Error ? [] : sources.filter(select);
 }
 
 function resultOf(outputs: readonly Output[], renderer: CallerRenderer): Rendered {

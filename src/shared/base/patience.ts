@@ -35,16 +35,10 @@ export function patience(server: string, clock: Clock, progress: (line: string) 
   const waitForLimit = rateLimitQueue(server, clock, progress);
   const isLast = (attempts: number) => attempts === MAX_ATTEMPTS;
   const mayRepeat = (error: unknown) => isRetryable(error) && !isThrottled(error);
-  return async (attempt) => {
-    const send = () =>
-      onAnyNode(clock, { isLast, mayRepeat, until: clock.now() + ATTEMPTS_MS }, attempt);
-    try {
-      return await send();
-    } catch (error) {
-      if (!isThrottled(error)) throw error;
-      return await waitForLimit(error, send);
-    }
-  };
+  return (attempt) =>
+    waitForLimit(() =>
+      onAnyNode(clock, { isLast, mayRepeat, until: clock.now() + ATTEMPTS_MS }, attempt),
+    );
 }
 
 type Throttled = Failure & { readonly kind: 'throttled' };
@@ -57,8 +51,17 @@ function isThrottled(error: unknown): error is Throttled {
   return isRetryable(error) && error.kind === 'throttled';
 }
 
-/** Throttled requests are repeated one at a time: together they would use up the quota again, which pods may share. */
-function rateLimitQueue(server: string, clock: Clock, progress: (line: string) => void) {
+/**
+ * Returns a function that sends a request, and repeats it only after a rate limit, which has kept it from taking effect.
+ * Throttled requests are repeated one at a time: together they would use up the quota again, which pods may share.
+ * @param maxWaitFor whether the longest wait applies to all requests together
+ */
+export function rateLimitQueue(
+  server: string,
+  clock: Clock,
+  progress: (line: string) => void,
+  maxWaitFor: 'all' | 'each' = 'all',
+): <T>(attempt: () => Promise<T>) => Promise<T> {
   const longest = formatDuration(MAX_WAIT_MS);
   let queue: Promise<unknown> = Promise.resolve();
   let waitedMs = 0;
@@ -86,6 +89,7 @@ function rateLimitQueue(server: string, clock: Clock, progress: (line: string) =
     await pause(clock, ms);
   };
   const repeat = async <T>(first: Throttled, attempt: () => Promise<T>): Promise<T> => {
+    if (maxWaitFor === 'each' && reportAtMs !== Infinity) waitedMs = 0;
     for (let last = first; ; ) {
       await wait(last);
       try {
@@ -97,10 +101,12 @@ function rateLimitQueue(server: string, clock: Clock, progress: (line: string) =
       }
     }
   };
-  return <T>(error: Throttled, attempt: () => Promise<T>): Promise<T> => {
-    note(error);
-    const result = queue.then(() => repeat(error, attempt));
-    queue = result.catch(() => {});
-    return result;
-  };
+  return (attempt) =>
+    attempt().catch((error: unknown) => {
+      if (!isThrottled(error)) throw error;
+      note(error);
+      const result = queue.then(() => repeat(error, attempt));
+      queue = result.catch(() => {});
+      return result;
+    });
 }

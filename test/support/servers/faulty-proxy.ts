@@ -69,6 +69,17 @@ export async function faultyProxy(
   };
 }
 
+/** Delays every request, and returns a function that tells how many requests to these paths were under way at most. */
+export function countOverlap(proxy: FaultyProxy, path: RegExp): () => number {
+  let most = 0;
+  proxy.faults.order({ fault: { kind: 'delay', ms: 50 } });
+  proxy.insteadOf(() => {
+    most = Math.max(most, proxy.callsTo(path).filter(({ answer }) => answer === '').length);
+    return undefined;
+  });
+  return () => most;
+}
+
 export function isWatch({ url }: Call): boolean {
   return new URL(url, 'http://proxy').searchParams.get('watch') === 'true';
 }

@@ -10,6 +10,7 @@ import {
 import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { forwardingClient } from '../../../shared/vault/up-to-date.ts';
 import type { Caller } from './login.ts';
+import { mapInPool } from './pool.ts';
 
 /** Vault returns a list in one piece, and by default gives up on a request after 90 s. */
 const LIMITS = { deadlineMs: 95_000, maxAnswerMiB: 256 };
@@ -93,7 +94,7 @@ export class AdminSession implements AsyncDisposable {
     await this.#send({ name: `delete ${path}`, method: 'DELETE', path }, options);
   }
 
-  /** Works on several items at once. After a failure, it starts no more, waits for the others, and throws. */
+  /** Works on the items as `mapInPool` does, and reports the progress. */
   async forEach<T>(
     activity: string,
     items: readonly T[],
@@ -101,8 +102,6 @@ export class AdminSession implements AsyncDisposable {
     concurrency = this.#options.concurrency,
   ): Promise<void> {
     const { clock } = this.#caller;
-    const remaining = items.values();
-    const errors: unknown[] = [];
     let done = 0;
     const reportLater = () =>
       clock.callAt(clock.now() + PROGRESS_EVERY_MS, () => {
@@ -110,16 +109,11 @@ export class AdminSession implements AsyncDisposable {
         cancelReport = reportLater();
       });
     let cancelReport = reportLater();
-    const worker = async () => {
-      for (const item of remaining) {
-        if (errors.length > 0) return;
-        await work(item).catch((error: unknown) => errors.push(error));
-        done += 1;
-      }
+    const workAndCount = async (item: T) => {
+      await work(item);
+      done += 1;
     };
-    await Promise.all(Array.from({ length: concurrency }, worker));
-    cancelReport();
-    if (errors.length > 0) throw errors[0];
+    await mapInPool(items, workAndCount, concurrency).finally(() => cancelReport());
   }
 
   async #closeClient(): Promise<void> {

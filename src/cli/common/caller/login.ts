@@ -3,11 +3,16 @@ import type { SecretReader } from '../../../pod/secrets/read/reader.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { fields } from '../../../shared/base/json.ts';
+import { rateLimitQueue } from '../../../shared/base/patience.ts';
 import { Secret } from '../../../shared/base/secret.ts';
 import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
 import { routesOf } from '../../../shared/vault/client/http-agents.ts';
 import { isTemporary } from '../../../shared/vault/client/outage.ts';
-import { ask, createVaultClient } from '../../../shared/vault/client/vault-client.ts';
+import {
+  ask,
+  createVaultClient,
+  type VaultClient,
+} from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
   type VaultError,
@@ -36,10 +41,28 @@ export interface Caller extends Disposable {
 
 type Connection = Omit<Caller['access'], 'login'>;
 
+/**
+ * For a command that reads secrets. Its requests wait for a rate limit, and are repeated for no other reason, because
+ * they may create leases.
+ * @throws InputError
+ */
+export function logInAsReader(deps: VaultDeps): Promise<Caller> {
+  const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
+  const waitForLimit = rateLimitQueue('Vault', deps.clock, progress, 'each');
+  return logInAsCaller(deps, (vault) => ({
+    send: (request, options) => waitForLimit(() => vault.send(request, options)),
+    close: () => vault.close(),
+  }));
+}
+
 /** @throws InputError */
-export async function logInAsCaller(deps: VaultDeps): Promise<Caller> {
+export async function logInAsCaller(
+  deps: VaultDeps,
+  wrap = (vault: VaultClient) => vault,
+): Promise<Caller> {
   const server = findServer(deps.variables);
-  const connection = connect(deps, server);
+  const direct = connect(deps, server);
+  const connection = { ...direct, vault: wrap(direct.vault) };
   const close = () => connection.vault.close();
   try {
     const { token, visibleMounts } = await findToken(connection, deps, server);

@@ -40,16 +40,27 @@ export function isKvRead({ path, args }: SecretRequest, engine: Engine | undefin
   return !looksLikeAction(path) && !/\/static-creds?\//.test(path);
 }
 
+/** Gets every request, also those that a template computes. It calls the renderer's `read`, or throws. */
+export type Guard = (requested: RequestedSecret) => Promise<void>;
+
+interface Warning {
+  readonly message: string;
+  readonly path: string | undefined;
+  readonly template: string | undefined;
+}
+
 /** Serves one workload, and holds its secrets until it is dropped. */
 export class CallerRenderer {
-  /** What the pod would log about outputs that render, but probably not as intended. */
-  readonly warnings: { message: string; template?: string }[] = [];
+  readonly #warnings: Warning[] = [];
   readonly #caller: Caller;
   readonly #files: readonly PlannedFile[];
   readonly #environment: Environment;
   readonly #reader: SecretReader;
   /** The keys of the requests that the manifest always makes. Any other one may be computed from a secret. */
   readonly #literal: ReadonlySet<string>;
+  /** The lookups by path, and the calls of the guard by request. Neither is repeated after a failure. */
+  readonly #lookups = new Map<string, Promise<Engine | undefined>>();
+  readonly #loads = new Map<string, Promise<void>>();
 
   /** @param environment the variables that templates see */
   constructor(caller: Caller, files: readonly PlannedFile[], environment: Environment) {
@@ -59,28 +70,44 @@ export class CallerRenderer {
     const requests = files.flatMap(secretsRequestedBy);
     this.#literal = new Set(requests.map(({ request }) => requestKey(request)));
     const silent = () => {};
-    const warn = ({ template }: { template?: string }, message: string) =>
-      void this.warnings.push({ message, ...(template && { template }) });
+    const warn = ({ path, template }: Partial<Warning>, message: string) =>
+      void this.#warnings.push({ message, path, template });
     const log = { debug: silent, info: silent, warn, error: silent };
     const deps = { clock: caller.clock, random: systemRandom, log };
     this.#reader = new SecretReader(deps, caller.access);
   }
 
-  /** @param guard gets every request, also those that a template computes. It calls `read`, or throws. */
-  render(
-    guard: (requested: RequestedSecret) => Promise<void>,
-    files = this.#files,
-  ): Promise<Output[]> {
+  /**
+   * What the pod would log about outputs that render, but probably not as intended. They are in the order of the
+   * manifest's paths, whichever answer has arrived first.
+   */
+  get warnings(): Warning[] {
+    const paths = this.#files.flatMap(secretsRequestedBy).map(({ request }) => request.path);
+    const rank = ({ path = '' }: Warning) =>
+      paths.includes(path) ? paths.indexOf(path) : paths.length;
+    return this.#warnings.toSorted((a, b) => rank(a) - rank(b));
+  }
+
+  render(guard: Guard, files = this.#files): Promise<Output[]> {
     const deps = { plan: { files }, reader: this.#reader, environment: this.#environment };
-    return renderOutputs(deps, guard);
+    return renderOutputs(deps, (requested) => this.load(guard, requested));
+  }
+
+  /** Passes a request to the guard, unless its answer or its failure is known. */
+  async load(guard: Guard, requested: RequestedSecret): Promise<void> {
+    const key = requestKey(requested.request);
+    const { answers } = this.#reader;
+    if (requested.optional ? answers.has(key) : answers.get(key) !== undefined) return;
+    // A missing secret fails only the uses that aren't optional.
+    const use = `${requested.optional} ${key}`;
+    const loading = this.#loads.get(use) ?? guard(requested);
+    this.#loads.set(use, loading);
+    await loading;
+    this.#loads.delete(use);
   }
 
   /** Renders a real Secret with the writer's code. Returns one output with a file for each key, or the failed outputs. */
-  async renderEntry(
-    guard: (requested: RequestedSecret) => Promise<void>,
-    entry: Entry,
-    selected: readonly Source[],
-  ): Promise<Output[]> {
+  async renderEntry(guard: Guard, entry: Entry, selected: readonly Source[]): Promise<Output[]> {
     // The writer stops at the first failure. This finds all of them, and the writer then reuses the answers.
     const outputs = await this.render(
       guard,
@@ -129,8 +156,12 @@ export class CallerRenderer {
   /** Undefined if there is no such engine, or if the token has no right in it. */
   async engineOf(request: SecretRequest): Promise<Engine | undefined> {
     const { mounts } = this.#reader;
+    const cached = mounts.cached(request.path);
+    if (cached !== undefined) return cached;
+    const lookup = this.#lookups.get(request.path) ?? mounts.lookUp(request.path);
+    this.#lookups.set(request.path, lookup);
     try {
-      return mounts.cached(request.path) ?? (await mounts.lookUp(request.path));
+      return await lookup;
     } catch (error) {
       throw this.#explain(error, request);
     }

@@ -7,6 +7,7 @@ import type { Environment } from '../../../shared/base/user-text.ts';
 import type { SetupPlan } from '../access/plan.ts';
 import { AdminSession } from '../caller/admin-session.ts';
 import { logInAsCaller, type VaultDeps } from '../caller/login.ts';
+import { POOL_SIZE } from '../caller/pool.ts';
 import { findServer, sameAddress } from '../caller/server.ts';
 import { linesOf } from './change.ts';
 import { Refusal } from './refusal.ts';
@@ -16,9 +17,6 @@ export interface Administrator extends Disposable {
   /** How the user's shell calls the same Vault, for the commands in advice. */
   readonly vaultCli: string;
 }
-
-/** For each kind of request. With Vault 50 ms away, this reads 300 grants in two seconds. */
-const CONCURRENCY = 16;
 
 /** @throws Refusal */
 export async function connectAsAdministrator(
@@ -42,7 +40,7 @@ export async function connectAsAdministrator(
   });
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
   return {
-    session: new AdminSession(caller, progress, { concurrency: CONCURRENCY, provesReads: false }),
+    session: new AdminSession(caller, progress, { concurrency: POOL_SIZE, provesReads: false }),
     vaultCli: inUsersShell(
       installedCli(program, deps.variables),
       deps.variables,

@@ -13,6 +13,7 @@ import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../../common/access/policies.ts';
+import { mapInPool } from '../../common/caller/pool.ts';
 import { about, type Finding } from '../finding.ts';
 import {
   describeEngine,
@@ -21,10 +22,16 @@ import {
   policyPathsOf,
   whyNoEngineServes,
 } from './engines.ts';
-import { GaveUpError } from './pace.ts';
+import { GAVE_UP, GaveUpError } from './pace.ts';
 import { type Access, type Client, permits, rulesFor } from './policy-matching.ts';
 import { describeDeadRules, describeRule } from './shared-policies.ts';
-import { firstOf, grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
+import {
+  firstOf,
+  grantsPrefix,
+  type NamespaceRoleSettings,
+  ROLES_AT_ONCE,
+  readPolicy,
+} from './vault-settings.ts';
 
 export interface GrantsDeps {
   readonly vault: VaultClient;
@@ -50,34 +57,42 @@ export async function examineGrants(
     .map(([role]) => role);
   const names = [...new Set([...grantedNamespaces(roles), ...holders])];
   const policyNamed = policyReader(vault);
-  const findings: Finding[] = [];
   const wanted = names.filter((name) => only === undefined || name === only);
-  for (const [checked, role] of wanted.entries()) {
+  const unchecked = new Set<string>();
+  const examine = async (role: string) => {
     try {
       const policies =
         policiesByRole.get(role) ??
         (await readRoleSetting(vault, roles.mount, role, 'token_policies'));
-      findings.push(...(await examineRole(deps, role, policies, policyNamed)));
+      return await examineRole(deps, role, policies, policyNamed);
     } catch (error) {
       if (error instanceof GaveUpError) {
-        const reason = `${error.message}: ${firstOf(wanted.slice(checked).map((name) => sanitize(name)))}`;
-        return [...findings, about('namespace-roles.grants').skipped(reason)];
+        unchecked.add(role);
+        return [];
       }
       const reason = `cannot read the role or its policies: ${vaultFailure(error).detail}`;
-      findings.push(about('namespace-roles.grants', sanitize(role)).skipped(reason));
+      return [about('namespace-roles.grants', sanitize(role)).skipped(reason)];
     }
-  }
-  return findings;
+  };
+  const findings = await mapInPool(wanted, examine, ROLES_AT_ONCE);
+  if (unchecked.size === 0) return findings.flat();
+  const left = wanted.filter((role) => unchecked.has(role)).map((role) => sanitize(role));
+  return [
+    ...findings.flat(),
+    about('namespace-roles.grants').skipped(`${GAVE_UP}: ${firstOf(left)}`),
+  ];
 }
 
 type PolicyReader = (name: string) => Promise<readonly Access[] | VaultError>;
 
 /** Reads each policy once, because all roles have the policy for their own folder. */
 function policyReader(vault: VaultClient): PolicyReader {
-  const known = new Map<string, readonly Access[]>();
+  const known = new Map<string, ReturnType<PolicyReader>>();
   return async (name) => {
-    const rules = known.get(name) ?? (await readPolicy(vault, name));
-    if (!isVaultError(rules)) known.set(name, rules);
+    const reading = known.get(name) ?? readPolicy(vault, name);
+    known.set(name, reading);
+    const rules = await reading;
+    if (isVaultError(rules) && rules.retryable) known.delete(name);
     return rules;
   };
 }

@@ -13,9 +13,10 @@ import {
 } from '../../../shared/vault/role-settings.ts';
 import type { RoleName } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { mapInPool } from '../../common/caller/pool.ts';
 import { about, type Finding } from '../finding.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
-import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
+import { firstOf, type NamespaceRoleSettings, ROLES_AT_ONCE } from './vault-settings.ts';
 
 export interface RolesToExamine {
   readonly clock: Clock;
@@ -43,27 +44,37 @@ export async function examineRoleShapes(
   { clock, only, inUse = new Set() }: RolesToExamine,
 ): Promise<ExaminedRoles> {
   const { mount } = settings;
-  const policiesByRole = new Map<string, readonly string[]>();
   const end = clock.now() + TIME_LIMIT_MS;
-  const wrong: string[] = [];
+  // Both maps fill in the order of Vault's answers, and keep what was found before a failure.
+  const policiesOf = new Map<string, readonly string[]>();
+  const faultsByRole = new Map<string, readonly string[]>();
+  let roles: string[] = [];
   let whyIncomplete: Remedy | undefined;
   try {
-    const roles = only === undefined ? await listRoles(vault, mount) : [only];
+    roles = only === undefined ? await listRoles(vault, mount) : [only];
     roles.sort((a, b) => Number(inUse.has(b)) - Number(inUse.has(a)));
-    for (const [checked, role] of roles.entries()) {
-      if (clock.now() >= end) {
-        whyIncomplete = `there was time for only ${checked} of ${roles.length} roles, starting with those in use. To remove those of deleted namespaces, run kubernetes-vault cleanup. To check all: ${GUIDE}`;
-        break;
-      }
+    let checked = 0;
+    const examine = async (role: string) => {
+      if (clock.now() >= end) return;
+      checked += 1;
       const policies = await readRoleSetting(vault, mount, role, 'token_policies');
-      if (policies === undefined) continue;
-      policiesByRole.set(role, elements(policies).map(String));
-      const faults = await faultsOf(vault, mount, role, elements(policies).length > 0);
-      if (faults.length > 0) wrong.push(`${sanitize(role)} (${faults.join(', ')})`);
-    }
+      if (policies === undefined) return;
+      policiesOf.set(role, elements(policies).map(String));
+      faultsByRole.set(role, await faultsOf(vault, mount, role, elements(policies).length > 0));
+    };
+    await mapInPool(roles, examine, ROLES_AT_ONCE);
+    if (checked < roles.length)
+      whyIncomplete = `there was time for only ${checked} of ${roles.length} roles, starting with those in use. To remove those of deleted namespaces, run kubernetes-vault cleanup. To check all: ${GUIDE}`;
   } catch (error) {
     whyIncomplete = whyUnread(error, settings);
   }
+  const policiesByRole = new Map(
+    roles.filter((role) => policiesOf.has(role)).map((role) => [role, policiesOf.get(role) ?? []]),
+  );
+  const wrong = roles.flatMap((role) => {
+    const faults = faultsByRole.get(role) ?? [];
+    return faults.length > 0 ? `${sanitize(role)} (${faults.join(', ')})` : [];
+  });
   if (wrong.length > 0) return { finding: warnOf(mount, wrong, whyIncomplete), policiesByRole };
   if (whyIncomplete !== undefined) return { finding: it.skipped(whyIncomplete), policiesByRole };
   const which = only === undefined ? `at auth/${mount}` : `named ${only}`;

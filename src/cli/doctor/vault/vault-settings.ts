@@ -51,6 +51,9 @@ export function grantsPrefix(roles: NamespaceRoleSettings): string {
   return namesOf(roles).grantsPrefix;
 }
 
+/** Each role takes five requests. Of the client's 32 connections, eight remain for the checks that run alongside. */
+export const ROLES_AT_ONCE = 24;
+
 const MAX_NAMED = 10;
 
 /** Joins the first ten items, and counts the rest. */

@@ -250,6 +250,6 @@ export function secretsRequestedBy({ source, reference }: PlannedFile): Requeste
 }
 
 /** Lists the secrets that the plan requests, without duplicates. */
-export function requestedSecrets({ files }: SecretPlan): RequestedSecret[] {
+export function requestedSecrets({ files }: Pick<SecretPlan, 'files'>): RequestedSecret[] {
   return [...mergeRequested(files.flatMap(secretsRequestedBy)).values()];
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../shared/base/clock.ts';
-import { concurrencyLimit } from '../../base/concurrency-limit.ts';
+import { concurrencyLimit } from '../../../shared/base/concurrency-limit.ts';
 import type { InKvTurn } from '../../context/pod-secrets.ts';
 
 /** A secret of 1 MB takes over 2 MB of memory while it arrives, and its size is unknown before that. */
