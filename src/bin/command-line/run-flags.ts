@@ -8,7 +8,7 @@ const REPEATED_FLAGS = {
   '--allow-lease <path>': 'allow a read from another secrets engine, and revoke its lease on exit',
   '--allow-write <path>': 'allow a write, such as one that issues a certificate',
   '--allow-variable <name>':
-    'allow the manifest to set a restricted environment variable, such as NODE_OPTIONS',
+    "allow the manifest to replace your shell's environment variable, or to set a restricted one such as NODE_OPTIONS",
   '--skip <name>': "omit this environment variable, file or volume, and keep your shell's value",
 };
 
@@ -54,4 +54,4 @@ Examples:
   kubernetes-vault run overlays/dev -n shop --workload web -- docker compose up
   kubernetes-vault run web ./chart -n shop --allow-lease database/creds/shop.web -- npm test
 
-Exit codes: 0 the command succeeded; 1 the command failed (any exit code is passed through); 2 the command line is invalid, or a value cannot be rendered`;
+Exit codes: 0 the command succeeded; 1 the command failed (any exit code is passed through); 2 the command line is invalid or ambiguous, or a value cannot be rendered`;

@@ -9,7 +9,7 @@ import type { Target } from '../common/model/target.ts';
 import { namesSecretFromVault } from '../common/model/workloads.ts';
 import { isTestHook } from '../common/references/mentions.ts';
 import { type App, appsOf } from './app.ts';
-import { sourceOf, warnOfCopies } from './copies.ts';
+import { refuseCopies, sourceOf } from './copies.ts';
 import { realSecretsIn, usesRealSecret } from './real-secrets.ts';
 import { flagFor, type Invocation } from './refusal.ts';
 import { isCiphertext } from './unusable.ts';
@@ -23,8 +23,6 @@ export interface Choice {
 export interface ChosenApp extends App {
   /** The file, kustomization or chart that has the workload. */
   readonly source: string;
-  /** The lines of a warning, if the input has different copies of an object that the workload needs. */
-  readonly copies: readonly string[];
 }
 
 /** @throws InputError */
@@ -33,24 +31,20 @@ export function chooseApp(
   options: Choice & Target,
   invocation?: Invocation,
 ): ChosenApp {
-  // Identical copies are checked once, in the position of the first, but the last one must count.
+  // Identical copies are checked once, in the position of the first, but a chart's last rendering must count.
   const workloads = checkWorkloads(all, options).toSorted(
     (a, b) => all.indexOf(a.original) - all.indexOf(b.original),
   );
   const writers = lastOfEach(workloads.filter(({ entries }) => entries));
   const checked = chooseWorkload(workloads, writers, options.workload);
   const source = sanitize(sourceOf(checked.original), [], Infinity);
-  const copies = warnOfCopies(
-    checked,
-    { all, workloads, namespace: options.namespace },
-    invocation,
-  );
+  const isUsable = (one: CheckedWorkload) => !!one.entries || isServed(one, writers);
+  refuseCopies(checked, { all, workloads, namespace: options.namespace, isUsable }, invocation);
   try {
-    return { ...chooseContainer(checked, all, writers, options), source, copies };
+    return { ...chooseContainer(checked, all, writers, options), source };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    // Another copy may not have the problem.
-    throw new InputError([error.message, `The workload is from ${source}.`, ...copies].join('\n'));
+    throw new InputError(`${error.message}\nThe workload is from ${source}.`);
   }
 }
 
@@ -89,17 +83,12 @@ function chooseWorkload(
   writers: readonly CheckedWorkload[],
   wanted: string | undefined,
 ): CheckedWorkload {
-  const isInjected = ({ isListed, files, workload }: CheckedWorkload) =>
-    isListed || files.length > 0 || namesSecretFromVault(workload.pod);
-  const usesWriter = ({ workload: { namespace, pod } }: CheckedWorkload) => {
-    const known = realSecretsIn(namespace, writers);
-    const volumes = pod.spec?.volumes ?? [];
-    return allContainers(pod.spec).some((one) => usesRealSecret(one, volumes, known));
-  };
-  const isServed = (one: CheckedWorkload) => isInjected(one) || usesWriter(one);
+  const getsSecrets = (one: CheckedWorkload) => isServed(one, writers);
   return chooseOne('workload', wanted, {
     candidates: lastOfEach(
-      workloads.filter((one) => !one.entries && (isServed(one) || ourContainer(one.workload.pod))),
+      workloads.filter(
+        (one) => !one.entries && (getsSecrets(one) || ourContainer(one.workload.pod)),
+      ),
     ),
     namesOf: ({ title }) => [
       title.replace(/^.*?\//, ''),
@@ -107,7 +96,9 @@ function chooseWorkload(
       title,
     ],
     preferences:
-      wanted === undefined ? [isServed, (one) => !isTestHook(one.workload.object)] : [isInjected],
+      wanted === undefined
+        ? [getsSecrets, (one) => !isTestHook(one.workload.object)]
+        : [isInjected],
     ifNone:
       writers.length > 0
         ? "no workload uses a Secret that the writer creates in its namespace: add the app's manifest, or specify its namespace with -n"
@@ -115,7 +106,18 @@ function chooseWorkload(
   });
 }
 
-/** A chart's workloads are there once for each rendering, and files can repeat one. As with kubectl apply, the last one counts. */
+function isInjected({ isListed, files, workload }: CheckedWorkload): boolean {
+  return isListed || files.length > 0 || namesSecretFromVault(workload.pod);
+}
+
+function isServed(checked: CheckedWorkload, writers: readonly CheckedWorkload[]): boolean {
+  if (isInjected(checked)) return true;
+  const { namespace, pod } = checked.workload;
+  const known = realSecretsIn(namespace, writers);
+  return allContainers(pod.spec).some((one) => usesRealSecret(one, pod.spec?.volumes ?? [], known));
+}
+
+/** A chart's workloads are there once for each rendering. `refuseCopies` deals with copies from different sources. */
 function lastOfEach(workloads: readonly CheckedWorkload[]): CheckedWorkload[] {
   return [...new Map(workloads.map((one) => [one.title, one])).values()];
 }

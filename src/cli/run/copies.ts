@@ -1,4 +1,4 @@
-/** Says where a workload comes from, and warns if the input has different copies of it, as for dev and prod. */
+/** Says where a workload comes from, and stops the run if the input has different copies of it, as for dev and prod. */
 import { join, normalize } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { text } from '../../shared/base/json.ts';
@@ -8,6 +8,7 @@ import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { withoutPasswords } from '../common/inputs/passwords.ts';
 import { isWithin } from '../common/inputs/paths.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import { InputError } from '../common/manifests/input-error.ts';
 import { fileOf, inputOf, originOf } from '../common/manifests/origins.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { titleOf } from '../common/model/workloads.ts';
@@ -19,6 +20,8 @@ interface Found {
   readonly workloads: readonly CheckedWorkload[];
   /** The namespace of objects that specify none. */
   readonly namespace: string;
+  /** False for a copy of the workload that gets no secrets, such as a kustomize patch. */
+  readonly isUsable: (workload: CheckedWorkload) => boolean;
 }
 
 /** The file, kustomization or chart of an object. */
@@ -32,33 +35,38 @@ function pathOf(object: ManifestObject): string {
   return inputOf(object)?.path ?? fileOf(object) ?? 'the input';
 }
 
-/** Returns the lines of the warning, which ends with a command for each copy. */
-export function warnOfCopies(
+/** @throws InputError, which ends with a command for each copy */
+export function refuseCopies(
   chosen: CheckedWorkload,
   found: Found,
   invocation: Invocation | undefined,
-): string[] {
-  const copies = copiesOfNeeded([chosen], found);
-  const conflicts = [...copies].flatMap(([title, all]) => {
-    const some = distinct(all);
-    const used = all.includes(chosen.original) ? chosen.original : all.at(-1);
-    const others = some.filter((one) => !isSameCopy(one, used));
-    return used && others.length > 0 ? [{ title, used, others, all: some }] : [];
-  });
-  const [first] = conflicts;
-  if (first === undefined) return [];
-  const warnings = conflicts.map(
-    ({ title, used, others }) =>
-      `warning: using ${title} from ${placeOf(used)}, which differs from ${others.map(placeOf).join(', ')}`,
-  );
+): void {
   const variants = found.workloads.filter(({ title }) => title === chosen.title);
-  const needed = [...copiesOfNeeded(variants, found).values()].flat();
-  const commands = commandsFor(first.all, needed, invocation);
+  const needed = copiesOfNeeded(variants, found);
+  const conflicts = [...needed]
+    .map(([title, all]) => ({ title, copies: distinct(all) }))
+    .filter(({ copies }) => copies.some((one) => !isDeepStrictEqual(one, copies[0])));
+  const [first] = conflicts;
+  if (first === undefined) return;
+  const unusable = variants.filter((one) => !found.isUsable(one)).map(({ original }) => original);
+  const isOffered = (copy: ManifestObject, index: number): boolean => {
+    // Identical copies are one choice, unless they may come with different copies of another object.
+    const earlier = conflicts.length === 1 ? first.copies.slice(0, index) : [];
+    return ![...unusable, ...earlier].some((other) => isDeepStrictEqual(copy, other));
+  };
+  const commands = commandsFor(first.copies, [...needed.values()].flat(), invocation).filter(
+    (_, index) => isOffered(first.copies[index] ?? {}, index),
+  );
+  const causes = conflicts.map(
+    ({ title, copies }) =>
+      `the input has different copies of ${title}: ${copies.map(placeOf).join(', ')}`,
+  );
   const advice =
     commands.length > 0
       ? ['To choose, run one of these:', ...commands.map((command) => `  ${command}`)]
       : ['To choose, remove the other copies from the input.'];
-  return [...warnings, ...advice].map((line) => sanitize(line, [], Infinity));
+  const lines = [...causes, ...advice].map((line) => sanitize(line, [], Infinity));
+  throw new InputError(lines.join('\n'));
 }
 
 /** By title: the workloads, the writers of their Secrets, and the ConfigMaps and Secrets that these refer to. */
@@ -99,11 +107,6 @@ function referencesOf({ workload: { pod, namespace }, inputs }: CheckedWorkload)
 /** A chart is rendered several times, and only its last rendering counts. */
 function distinct(copies: readonly ManifestObject[]): ManifestObject[] {
   return [...new Map(copies.map((one) => [inputOf(one)?.path ?? one, one])).values()];
-}
-
-function isSameCopy(one: ManifestObject, other: ManifestObject | undefined): boolean {
-  const path = inputOf(one)?.path;
-  return (path !== undefined && path === inputOf(other)?.path) || isDeepStrictEqual(one, other);
 }
 
 function placeOf(object: ManifestObject): string {

@@ -19,7 +19,7 @@ interface EnvironmentDeps {
   readonly say: (line: string) => void;
 }
 
-const DIRECTORY = 'CREDENTIALS_PATH';
+export const DIRECTORY = 'CREDENTIALS_PATH';
 
 export function environmentFor(
   { variables, paths, sharedParents }: Omit<RenderedApp, 'files'>,
@@ -41,14 +41,10 @@ export function environmentFor(
     if (localPaths) set.set(name, local);
     else say(`${name} names a path in the pod. To point it to the local copy, add --local-paths`);
   }
-  for (const [name, value] of Object.entries(shell)) {
-    if (value === undefined || value === (set.get(name) ?? value)) continue;
+  if (shell[DIRECTORY] !== undefined)
     say(
-      name === DIRECTORY
-        ? `${name} from your shell is replaced by the directory with the files. To keep yours, put env ${name}="$${name}" after the --`
-        : `${name} from your shell is replaced by the manifest's value. To keep yours, add ${flagFor('--skip', name)}`,
+      `${DIRECTORY} from your shell is replaced by the directory with the files. To keep yours, put env ${DIRECTORY}="$${DIRECTORY}" after the --`,
     );
-  }
   const environment = { ...shell, ...Object.fromEntries(set) };
   for (const [name, value] of forTemplates) {
     if (environment[name] === value) continue;

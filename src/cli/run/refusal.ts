@@ -1,4 +1,4 @@
-/** Explains which variables prevent the start, and builds the command that skips them. People paste it into a shell. */
+/** Explains which variables prevent the start, and builds the commands that get past them. People paste these into a shell. */
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { shellCommand } from '../../shared/base/shell-quote.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
@@ -19,12 +19,26 @@ export function explainRefused(
   const causes = [...Map.groupBy(refused, ({ reason }) => reason)].map(
     ([reason, some]) => `${namesOf(some).join(', ')}: ${reason ?? riskOf(namesOf(some))}`,
   );
-  const flags = flagFor('--skip', ...namesOf(refused));
   const purpose = "To skip these, and use your shell's values if it has any,";
-  if (args === undefined) return [...causes, `${purpose} add this before the --:`, `  ${flags}`];
+  return [...causes, ...offer(purpose, flagFor('--skip', ...namesOf(refused)), args)];
+}
+
+/** @param names the variables for which the shell and the manifest have different values */
+export function explainReplaced(
+  names: readonly string[],
+  args: readonly string[] | undefined,
+): string[] {
+  return [
+    `${names.join(', ')}: your shell and the manifest set different values, so it is unclear which you mean`,
+    ...offer("To use your shell's values,", flagFor('--skip', ...names), args),
+    ...offer("To use the manifest's values,", flagFor('--allow-variable', ...names), args),
+  ].map((line) => sanitize(line, [], Infinity));
+}
+
+function offer(purpose: string, flags: string, args: readonly string[] | undefined): string[] {
+  if (args === undefined) return [`${purpose} add this before the --:`, `  ${flags}`];
   const end = args.indexOf('--');
   return [
-    ...causes,
     `${purpose} run this. Repeat any NAME=VALUE that you typed before the command.`,
     `  kubernetes-vault ${shellCommand(...args.slice(0, end))} ${flags} ${shellCommand(...args.slice(end))}`,
   ];

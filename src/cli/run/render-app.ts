@@ -45,7 +45,7 @@ export async function renderApp(
   const known = [...names, ...skippableNames(app)];
   for (const name of skip.filter((one) => !known.includes(one)))
     deps.say(`warning: --skip ${name} matches no variable, file, volume or source of envFrom`);
-  for (const warning of deps.values.warnings) deps.say(warning);
+  for (const warning of new Set(deps.values.warnings)) deps.say(warning);
   if (problems.length + refused.length === 0)
     return { variables, ...withParents(files, variables, localPaths) };
   if (problems.length > 0 && namespace === undefined)

@@ -9,7 +9,7 @@ import { isRiskyVariable } from './guards.ts';
 import { type Refused, riskOf } from './refusal.ts';
 import { BINARY, isBinary } from './unusable.ts';
 import { type RenderContext, type Rendered, type Selection, warnLeftOut } from './values.ts';
-import { type Variable, variablesOf } from './variables.ts';
+import { referencesIn, type Variable, variablesOf } from './variables.ts';
 
 interface Context extends RenderContext {
   /** The variables that the command inherits. */
@@ -82,8 +82,7 @@ function replacedAmong(planned: readonly Variable[]): Set<Variable> {
   for (const one of planned.toReversed()) {
     if (setLater.has(one.name)) replaced.add(one);
     setLater.add(one.name);
-    const references = one.kind === 'literal' ? one.value.matchAll(/\$\(([^()]*)\)/g) : [];
-    for (const [, name = ''] of references) setLater.delete(name);
+    for (const name of referencesIn(one)) setLater.delete(name);
   }
   return replaced;
 }

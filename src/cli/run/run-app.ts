@@ -15,6 +15,7 @@ import { GuardedReader } from './guarded-reader.ts';
 import { writePrivateFolder } from './private-folder.ts';
 import { repeatable } from './refusal.ts';
 import { type RenderOptions, renderApp } from './render-app.ts';
+import { settleShellValues } from './shell-values.ts';
 import { type Ending, passOn, Supervisor } from './supervisor.ts';
 import { Values } from './values.ts';
 
@@ -54,11 +55,6 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
   const args = repeatable(deps.args, deps.variables);
   const app = chooseApp(objects, { ...command, namespace }, { args, paths: pathsIn(parts) });
   say(`${app.title}, container ${app.container.name}, from ${app.source}`);
-  // An indented line is a command to copy, so it gets no prefix.
-  for (const line of app.copies) {
-    if (line.startsWith(' ')) deps.complain(`${line}\n`);
-    else say(line);
-  }
   for (const warning of app.warnings) say(`warning: ${warning}`);
   if (app.namespace !== namespace)
     say(
@@ -75,10 +71,12 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
     ? withToken(deps.variables, caller)
     : withoutTokens(deps.variables);
   const values = new Values(caller, reader, app);
-  const rendered = await Promise.race([
-    renderApp(app, command, { values, args, namespace, shell, say }),
-    supervisor.interrupted,
-  ]);
+  const render = async () => {
+    const context = { values, args, namespace, shell, say };
+    const options = { ...command, skip: await settleShellValues(app, command, context) };
+    return await renderApp(app, options, context);
+  };
+  const rendered = await Promise.race([render(), supervisor.interrupted]);
   if (typeof rendered === 'string') {
     say(`stopping after ${rendered}`);
     return rendered;

@@ -67,6 +67,12 @@ export function variablesOf(app: VariableSources, skip: readonly string[]): Vari
   ];
 }
 
+/** The names in a variable's `$(NAME)` references. */
+export function referencesIn(variable: Variable): string[] {
+  if (variable.kind !== 'literal') return [];
+  return [...variable.value.matchAll(/\$\(([^()]*)\)/g)].map(([, name = '']) => name);
+}
+
 function plannedVariables({ source }: PlannedFile): readonly PlannedFile[] {
   return source.kind === 'variables' ? source.variables : [];
 }

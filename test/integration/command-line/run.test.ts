@@ -79,6 +79,9 @@ const fromDb = (name: string, key: string, optional = false) => ({
   valueFrom: { secretKeyRef: { name: 'from-vault.db', key, optional } },
 });
 const web = webWith({ secrets: 'a = ./db#password' });
+/** The arguments before the two dashes, of each command that a refusal offers. */
+const offeredIn = (stderr: string) =>
+  [...stderr.matchAll(/^ +kubernetes-vault run (.*?) -- /gm)].map(([, input = '']) => input);
 
 test('the guide prints what it shows', async () => {
   const { stderr, stdout } = await run(block('yaml'), /sh -c '(.*)'/.exec(guide)?.[1] ?? '');
@@ -124,7 +127,7 @@ test('the command gets the variables, files and volumes of its container, but no
   ];
   const script = `printenv A B D E MINE LOG_LEVEL VAULT_TOKEN BAO_TOKEN; cd "$CREDENTIALS_PATH"
     cat one conf etc/db/password; base64 raw; stat -c %a .. . raw; exit 7`;
-  const variables = { MINE: 'mine', A: 'old', BAO_TOKEN: 'other' };
+  const variables = { MINE: 'mine', BAO_TOKEN: 'other' };
   const { stdout, stderr, ending } = await run(items, script, { variables });
   assert.equal(ending, 7, stderr);
   assert.equal(
@@ -190,6 +193,47 @@ test('a variable of the shell stands in for a lease, and for what is skipped', a
   assert.equal(stdout, 'a b\n');
 });
 
+test("a manifest doesn't replace a variable of the shell, until a flag chooses", async () => {
+  const app = webWith({ env: 'A = ./db#password' }, { env: [{ name: 'B', value: 'hunter-db' }] });
+  const variables = { B: 'hunter-local' };
+  const { ending, stdout, stderr } = await run(app, 'echo $B', { variables });
+  assert.deepEqual([ending, stdout], [2, '']);
+  assert.doesNotMatch(stderr, /reading/);
+  const printed = [];
+  for (const input of offeredIn(stderr))
+    printed.push((await run(app, 'echo $B', { input, variables })).stdout);
+  assert.deepEqual(printed, ['hunter-local\n', 'hunter-db\n']);
+});
+
+test('equal values, and the variables of every login, need no flag', async () => {
+  const values = { B: '$(C)!', PATH: '/app/bin', HOME: '/app', LANG: 'C' };
+  const env = Object.entries(values).map(([name, value]) => ({ name, value }));
+  const app = webWith({ env: 'A = ./db#password\nC = ./api#key' }, { env });
+  const variables = { A: 'hunter2', B: 'abc123!', LANG: 'POSIX' };
+  const script = 'test $HOME = $TMPDIR && printenv A B LANG';
+  const { stdout, stderr } = await run(app, script, { variables });
+  assert.equal(stdout, 'hunter2\nabc123!\nC\n', stderr);
+  assert.equal(stderr.match(/reading/g)?.length, 2);
+});
+
+test("to compare the shell's values, it issues nothing, and reads no other secret", async () => {
+  const otp = 'ssh/creds/web#key ip=127.0.0.1';
+  const app = webWith({ env: `A = ${otp}\nB = ${otp}\nC = ./api#key\nD = ./db#password` });
+  const variables = { ...root, B: 'hunter-b', D: 'hunter-d' };
+  const { ending, stderr } = await run(app, 'true', { variables, flags: '--allow-write ssh' });
+  assert.equal(ending, 2);
+  assert.deepEqual(stderr.match(/(reading|writing) .*/g), ['reading secret/apps/shop/db']);
+  assert.match(stderr, /--allow-variable B --allow-variable D --/);
+});
+
+test("the keys that only Vault knows don't replace the shell's values either", async () => {
+  const secrets = { db: { namespaces: ['shop'], from: ['secret/apps/shop/api'] } };
+  const manifest = withWriter(secrets, { envFrom: [{ secretRef: { name: 'db' } }] }, []);
+  const { ending, stderr } = await run(manifest, 'true', { variables: { key: 'hunter' } });
+  assert.equal(ending, 2);
+  assert.match(stderr, /--skip key --/);
+});
+
 test('a name in --skip that matches nothing gets a warning', async () => {
   const app = webWith(
     { env: 'A = ./no#a', secrets: 'file = ./no' },
@@ -206,7 +250,7 @@ test('a name in --skip that matches nothing gets a warning', async () => {
   assert.deepEqual([ending, stderr.match(/warning: --skip \w+/g)], [0, ['warning: --skip typo']]);
 });
 
-test('it reports a replaced variable, an --env without effect, and a path in the pod', async () => {
+test('it reports an --env without effect, and a path in the pod', async () => {
   const values = { DB_HOST: 'hunter-db', ONE: '/secrets/a', TWO: '/etc/a' };
   const app = webWith(
     { secrets: 'a = ./db#password', folder: '/secrets' },
@@ -216,10 +260,10 @@ test('it reports a replaced variable, an --env without effect, and a path in the
     },
   );
   const variables = { DB_HOST: 'hunter-local' };
-  const plain = await run(app, 'echo $DB_HOST $ONE', { variables, flags: '--env DB_HOST=hunter' });
+  const plain = await run(app, 'echo $DB_HOST $ONE', { flags: '--env DB_HOST=hunter' });
   assert.equal(plain.stdout, 'hunter-db /secrets/a\n', plain.stderr);
   assert.match(plain.stderr, /ONE names.*--local-paths\n.*TWO names/);
-  assert.match(plain.stderr, /DB_HOST from your shell.*--skip DB_HOST\n.*--env DB_HOST .*--skip/);
+  assert.match(plain.stderr, /--env DB_HOST .*--skip/);
   const flags = '--skip DB_HOST --local-paths';
   const advised = await run(app, 'echo $DB_HOST; cat $ONE $TWO', { variables, flags });
   assert.equal(advised.stdout, 'hunter-local\nhunter2hunter2');
@@ -385,7 +429,7 @@ test('the directory above a mount is reported, and works with --local-paths', as
   assert.equal((await run(app, script, { flags: '--local-paths' })).stdout, 'hunter2abc123');
 });
 
-test('of several copies, it names the one that it uses, and a command for each', async () => {
+test('of several copies, it uses none, and prints a command for each', async () => {
   const repository = new ScratchFolder('copies');
   for (const stage of ['dev', 'prod']) {
     mkdirSync(`${repository.path}/${stage}`);
@@ -394,12 +438,11 @@ test('of several copies, it names the one that it uses, and a command for each',
   }
   const words = ['printenv', 'STAGE'];
   const both = await start(web, words, { input: `-R ${repository.path} -n shop` }).ended;
-  assert.equal(both.stdout, 'prod\n');
-  assert.match(both.stderr, /container web, from .*prod\/web.yaml\n.*differs from .*dev\/web.yaml/);
-  const input = /^ {2}kubernetes-vault run (.*) -- printenv STAGE$/m.exec(both.stderr)?.[1] ?? '';
-  const dev = await start(web, words, { input }).ended;
-  assert.equal(dev.stdout, 'dev\n');
-  assert.doesNotMatch(dev.stderr, /warning/);
+  assert.deepEqual([both.ending, both.stdout], [2, '']);
+  const printed = [];
+  for (const input of offeredIn(both.stderr))
+    printed.push((await start(web, words, { input }).ended).stdout);
+  assert.deepEqual(printed, ['dev\n', 'prod\n']);
 });
 
 test("a pod's own init container delivers its VAULT_SECRETS", async () => {

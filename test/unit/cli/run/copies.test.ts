@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { InputError } from '../../../../src/cli/common/manifests/input-error.ts';
 import { parseManifest } from '../../../../src/cli/common/manifests/manifests.ts';
 import { chooseApp } from '../../../../src/cli/run/choose.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
@@ -14,27 +15,32 @@ const settings = (B: string, name = 'settings') => ({
   data: { B },
 });
 
-/** A path without an extension is a kustomization. */
+/** Returns the lines of the refusal. A path without an extension is a kustomization. */
 function choose(files: Record<string, Fields>, line = '-R k8s', paths = ['k8s']) {
   const objects = Object.entries(files).flatMap(([path, object]) => {
     const input = path.endsWith('.yaml') ? undefined : ({ kind: 'kustomization', path } as const);
     return parseManifest(JSON.stringify(object), path, input).objects;
   });
   const args = `run ${line} -- true`.split(' ');
-  return chooseApp(objects, { namespace: 'shop' }, { args, paths });
+  try {
+    chooseApp(objects, { namespace: 'shop' }, { args, paths });
+    return [];
+  } catch (error) {
+    assert.ok(error instanceof InputError);
+    return error.message.split('\n');
+  }
 }
-const inputsIn = ({ copies }: { copies: readonly string[] }) =>
-  copies.flatMap((line) => /^ {2}kubernetes-vault run (.*?)( -- true)?$/.exec(line)?.[1] ?? []);
+const inputsIn = (lines: readonly string[]) =>
+  lines.flatMap((line) => /^ {2}kubernetes-vault run (.*?)( -- true)?$/.exec(line)?.[1] ?? []);
 
-test('it names the source, and the commands keep the shared files', () => {
-  const app = choose({
+test('it names the copies, and the commands keep the shared files', () => {
+  const lines = choose({
     'k8s/common/settings.yaml': settings('b'),
     'k8s/dev/web.yaml': dev,
     'k8s/prod/web.yaml': prod,
   });
-  assert.equal(app.source, 'k8s/prod/web.yaml');
-  assert.match(app.copies[0] ?? '', /from k8s\/prod\/web.yaml:1, .* from k8s\/dev\/web.yaml:1$/);
-  assert.deepEqual(inputsIn(app), [
+  assert.match(lines[0] ?? '', /shop\/web: k8s\/dev\/web.yaml:1, k8s\/prod\/web.yaml:1$/);
+  assert.deepEqual(inputsIn(lines), [
     '-R k8s/dev k8s/common/settings.yaml',
     '-R k8s/prod k8s/common/settings.yaml',
   ]);
@@ -51,9 +57,15 @@ test('copies of a ConfigMap count only if the pod refers to it, and they differ'
   assert.deepEqual(withCopies(settings('a', 'other'), settings('b', 'other')), []);
 });
 
-test('the last copy counts, also if it equals the first', () => {
+test('identical copies are no choice', () => {
+  assert.deepEqual(choose({ 'k8s/a.yaml': dev, 'k8s/b.yaml': dev }), []);
   const files = { 'k8s/a.yaml': dev, 'k8s/b.yaml': prod, 'k8s/c.yaml': dev };
-  assert.equal(choose(files).source, 'k8s/c.yaml');
+  assert.deepEqual(inputsIn(choose(files)), ['-R k8s/a.yaml', '-R k8s/b.yaml']);
+});
+
+test('a copy without secrets stops the run too, but has no command', () => {
+  const files = { 'k8s/dev/web.yaml': webWith({}), 'k8s/prod/web.yaml': prod };
+  assert.deepEqual(inputsIn(choose(files)), ['-R k8s/prod']);
 });
 
 test('a command specifies no directory that was not given', () => {
@@ -63,21 +75,17 @@ test('a command specifies no directory that was not given', () => {
 });
 
 test('an overlay is named, and can be chosen', () => {
-  const app = choose({ 'a/dev': dev, 'b/prod': prod }, '-k a/dev -k b/prod', ['a/dev', 'b/prod']);
-  assert.deepEqual([app.source, inputsIn(app)], ['the kustomization b/prod', ['a/dev', 'b/prod']]);
+  const lines = choose({ 'a/dev': dev, 'b/prod': prod }, '-k a/dev -k b/prod', ['a/dev', 'b/prod']);
+  assert.match(lines[0] ?? '', /the kustomization b\/prod/);
+  assert.deepEqual(inputsIn(lines), ['a/dev', 'b/prod']);
 });
 
 test("a flag's value is not taken for the input", () => {
-  const app = choose({ 'shop/a.yaml': dev, 'shop/b.yaml': prod }, 'shop -n shop', ['shop']);
-  assert.deepEqual(inputsIn(app), ['shop/a.yaml …', 'shop/b.yaml …']);
+  const lines = choose({ 'shop/a.yaml': dev, 'shop/b.yaml': prod }, 'shop -n shop', ['shop']);
+  assert.deepEqual(inputsIn(lines), ['shop/a.yaml …', 'shop/b.yaml …']);
 });
 
 test('copies in one file have no command', () => {
-  const { copies } = choose({ 'k8s/all.yaml': { kind: 'List', items: [dev, prod] } });
-  assert.match(copies.at(-1) ?? '', /remove the other copies/);
-});
-
-test('an error in the last copy also says how to choose another', () => {
-  const files = { 'k8s/dev/web.yaml': dev, 'k8s/prod/web.yaml': web('./prod') };
-  assert.throws(() => choose(files), /is from k8s\/prod\/web.yaml.*run -R k8s\/dev --/s);
+  const lines = choose({ 'k8s/all.yaml': { kind: 'List', items: [dev, prod] } });
+  assert.match(lines.at(-1) ?? '', /remove the other copies/);
 });

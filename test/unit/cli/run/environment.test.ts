@@ -52,11 +52,7 @@ test('a directory that may have other files is reported, and never replaced', ()
   assert.match(said.join(), /^A names a directory .* stays unchanged/);
 });
 
-test('only variables that change are reported', () => {
-  const manifest = { A: 'same', B: 'new', CREDENTIALS_PATH: '/secrets' };
-  const { said } = combine(manifest, {}, { A: 'same', B: '', C: 'mine', CREDENTIALS_PATH: '/a' });
-  assert.match(
-    said.join('\n'),
-    /^B from your shell.*--skip B\nCREDENTIALS_PATH from your shell.*$/,
-  );
+test("the shell's CREDENTIALS_PATH is reported", () => {
+  const { said } = combine({ CREDENTIALS_PATH: '/secrets' }, {}, { CREDENTIALS_PATH: '/a' });
+  assert.match(said.join('\n'), /^CREDENTIALS_PATH from your shell.*$/);
 });
