@@ -58,6 +58,19 @@ test('the doctor finds nothing wrong with a new installation', async () => {
   ]);
 });
 
+// This comes before any right is taken away, because the leader remembers a denied check of the writers.
+test('it prints a table, with colours only on a terminal', async () => {
+  const { code, printed } = await examinedAsText(home, { args: ['--role', 'nobodys'] });
+  assert.equal(code, 1);
+  assert.match(printed, /^✓ config {2,}\S/);
+  assert.match(
+    printed,
+    /\n✗ vault\.role nobodys +the controller's token is not allowed to mint secret_ids for it\n +→ add this to one of the token's policies/,
+  );
+  assert.match(printed, /\n1 failed, 0 warnings, \d+ ok\n$/);
+  assert.equal(printed, stripVTControlCharacters(printed));
+});
+
 test('the doctor says so if it cannot ask the leader, and the health port tells strangers nothing', async () => {
   const { code, findings } = await examined(home, { config: { ports: await freePorts() } });
   assertFinds(findings, /^warning status: cannot ask the leader.*ECONNREFUSED.* → .*allow/);
@@ -118,18 +131,6 @@ test('before an installation, the doctor checks the rights of the installer', as
     findings.filter((one) => / pods| kubernetes\.election/.test(one)),
     [],
   );
-});
-
-test('it prints a table, with colours only on a terminal', async () => {
-  const { code, printed } = await examinedAsText(home, { args: ['--role', 'nobodys'] });
-  assert.equal(code, 1);
-  assert.match(printed, /^✓ config {2,}\S/);
-  assert.match(
-    printed,
-    /\n✗ vault\.role nobodys +the controller's token is not allowed to mint secret_ids for it\n +→ add this to one of the token's policies/,
-  );
-  assert.match(printed, /\n1 failed, 0 warnings, \d+ ok\n$/);
-  assert.equal(printed, stripVTControlCharacters(printed));
 });
 
 test('S18 nothing was minted, and no secret printed', () => assertLeftAlone(home));
