@@ -100,14 +100,10 @@ async function logIn(cluster: string, namespace: string): Promise<string> {
 const optionsOf = (accessFile: string) =>
   loadOptions({ filename: 'access.yaml' }, () => accessFile);
 
-const installed: string[] = [];
-
 /** Runs the real script, for a cluster of this name in the one Vault. */
 async function install(name: string, options: SetupOptions) {
   const { cluster, vault: connection } = planFor(vault, issuer, name);
-  // Many examples have the same folder.
-  const plan = { ...options, cluster, vault: connection, shareFoldersWith: [...installed] };
-  installed.push(name);
+  const plan = { ...options, cluster, vault: connection };
   await enableEngines(plan);
   await new Administrator(vault).setsUp(plan);
   const tokenOf = once((namespace) => logIn(name, namespace));
@@ -145,6 +141,7 @@ const plain = await install('prod', {
 
 const setUpWith = once(async (accessFile, index): Promise<typeof plain> => {
   if (!grantFiles.includes(accessFile)) {
+    // Many examples have the same folder, and their scripts finish in any order.
     const shareFoldersWith = ['prod', ...accessFiles.map((_, at) => `other${at}`)];
     return await install(`other${index}`, { ...optionsOf(accessFile), shareFoldersWith });
   }
