@@ -43,26 +43,20 @@ test('an inner .gitignore applies only under its own directory', () => {
   assert.deepEqual(found, ['b']);
 });
 
-for (const limits of [
-  { entries: 2, bytes: 100 },
-  { entries: 100, bytes: 1 },
-]) {
-  test(`the search of a subdirectory ends at its first request, or at ${JSON.stringify(limits)}`, () => {
-    const paths = ['large', 'small'].flatMap((one) => [1, 2, 3].map((n) => `${one}/${n}.yaml`));
-    const tree = treeWith(Object.fromEntries(paths.map((path) => [path, 'a'])));
-    let reads = 0;
-    const requestsSecrets = (file: string): boolean => {
-      reads += 1;
-      return file.includes('/small/');
-    };
-    const found = subfoldersWithRequests(
-      tree.path,
-      { requestsSecrets, skips: () => false },
-      limits,
-    );
-    assert.deepEqual(
-      { verdicts: found.map((one) => one.requestsSecrets), reads },
-      { verdicts: [undefined, true], reads: 3 },
-    );
-  });
-}
+test('a request is found behind any number of other files', () => {
+  const others = Array.from({ length: 10_001 }, (_, at) => [`large/${at}.txt`, '']);
+  const tree = treeWith({ ...Object.fromEntries(others), 'large/k8s/a.yaml': REQUEST });
+  assert.equal(subfoldersWithRequests(tree.path)[0]?.requestsSecrets, true);
+});
+
+test('the search of a subdirectory ends at its first request', () => {
+  const tree = treeWith({ 'a/1.yaml': REQUEST, 'a/2.yaml': REQUEST });
+  let reads = 0;
+  subfoldersWithRequests(tree.path, { requestsSecrets: () => ++reads > 0, skips: () => false });
+  assert.equal(reads, 1);
+});
+
+test('a directory that was given is searched although it is ignored', () => {
+  const tree = treeWith({ '.gitignore': 'out', 'out/web/a.yaml': REQUEST });
+  assert.equal(subfoldersWithRequests(tree.file('out')).length, 1);
+});
