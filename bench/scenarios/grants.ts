@@ -42,7 +42,7 @@ async function measure(): Promise<Values> {
   await kvOn(vault);
   await using proxy = await faultyProxy(vault.addr);
   proxy.faults.order({ fault: { kind: 'delay', ms: DISTANCE_MS } });
-  const administrator = new Administrator(vault);
+  const administrator = new Administrator(vault, 'vault', { VAULT_ADDR: proxy.url });
   const plan = {
     ...planFor(vault, tokenIssuer()),
     vault: { address: proxy.url, addressForPods: 'https://vault.vault:8200' },

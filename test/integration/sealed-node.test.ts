@@ -83,7 +83,7 @@ for (const first of [0, 1]) {
 test('the script of setup finishes, although every third connection meets a sealed node', async () => {
   await kvOn(vault, 'teams');
   const plan = planFor(vault, tokenIssuer(), 'balanced');
-  const administrator = new Administrator(vault);
+  const administrator = new Administrator(vault, 'vault', { VAULT_ADDR: front.origin });
   front.turnTo(0);
   const before = front.chosen.length;
   const printed = await administrator.setsUp({
@@ -94,7 +94,7 @@ test('the script of setup finishes, although every third connection meets a seal
   assert.match(printed, /^Vault is ready/m);
   assert.ok(front.chosen.slice(before).includes(0));
   assert.match(
-    await administrator.types('vault policy read balanced-own-folder'),
+    await new Administrator(vault).types('vault policy read balanced-own-folder'),
     /teams\/data\/apps/,
   );
 });

@@ -41,3 +41,18 @@ test('with two servers in the shell, the scripts exit with 2, and OpenBao’s va
   const administrator = new Administrator(vault, 'bao', { ...ofBao, ...unset });
   assert.match(await administrator.setsUp(plan), /^Will enable auth\/prod-accounts/);
 });
+
+test('a script for another Vault than the shell’s exits with 2, and its advice works', async () => {
+  await using vault = await startOpenBao({ tls: true });
+  await kvOn(vault);
+  const plan = planFor(vault, tokenIssuer());
+  for (const name of ['BAO_ADDR', 'VAULT_ADDR']) {
+    const shell = { VAULT_ADDR: undefined, [name]: `${vault.addr}/hunter2` };
+    const administrator = new Administrator(vault, 'bao', shell);
+    const printed = await administrator.setsUp(plan, '2>&1 || echo exit $?');
+    assert.match(printed, /\nexit 2\n$/);
+    assert.doesNotMatch(printed, /hunter2/);
+    const advised = `${/export .*/.exec(printed)?.[0]}; sh setup.sh --dry-run`;
+    assert.match(await administrator.types(advised), /^Would enable auth\/prod-accounts/);
+  }
+});

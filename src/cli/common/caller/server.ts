@@ -5,8 +5,10 @@ import { InputError } from '../manifests/input-error.ts';
 
 type Prefix = 'VAULT' | 'BAO';
 
-/** The settings that belong to the address with the same prefix. Each is a variable's name without that prefix. */
-const CLIENT_SETTINGS = [
+/** Each is a variable's name without its prefix. */
+const SETTINGS = [
+  'ADDR',
+  'NAMESPACE',
   'TOKEN',
   'TOKEN_PATH',
   'CACERT',
@@ -18,9 +20,7 @@ const CLIENT_SETTINGS = [
   'SKIP_VERIFY',
 ] as const;
 
-const LOCATION = ['ADDR', 'NAMESPACE'] as const;
-
-type Setting = (typeof LOCATION | typeof CLIENT_SETTINGS)[number];
+type Setting = (typeof SETTINGS)[number];
 
 export interface Server {
   /** The CLI that reads the address, for commands in advice. */
@@ -34,18 +34,19 @@ export interface Server {
 export class TwoServersError extends InputError {}
 
 /**
- * If a setting has both prefixes, VAULT_ takes precedence, unless only BAO_ADDR is set.
+ * A setting belongs to the address with its prefix. The other prefix only fills a gap.
  * @throws TwoServersError, which is an InputError
  */
 export function findServer(variables: Environment): Server {
   const { VAULT_ADDR, BAO_ADDR } = variables;
-  if (VAULT_ADDR && BAO_ADDR && normalized(VAULT_ADDR) !== normalized(BAO_ADDR)) {
+  const conflict = VAULT_ADDR && BAO_ADDR && SETTINGS.find((one) => differs(one, variables));
+  if (conflict) {
     // With only its address unset, a server's token and namespace would apply to the other server.
     throw new TwoServersError(
       [
-        'VAULT_ADDR and BAO_ADDR differ, so it is unclear which server you mean',
-        `to use VAULT_ADDR, run: unset ${namesIn(variables, 'BAO').join(' ')}`,
-        `to use BAO_ADDR, run: unset ${namesIn(variables, 'VAULT').join(' ')}`,
+        `VAULT_${conflict} and BAO_${conflict} differ, so it is unclear which one you mean`,
+        `to use VAULT_${conflict}, run: unset ${namesIn(variables, 'BAO').join(' ')}`,
+        `to use BAO_${conflict}, run: unset ${namesIn(variables, 'VAULT').join(' ')}`,
       ].join('\n'),
     );
   }
@@ -61,10 +62,14 @@ export function findServer(variables: Environment): Server {
   };
 }
 
+function differs(setting: Setting, variables: Environment): boolean {
+  const [ofVault, ofBao] = [variables[`VAULT_${setting}`], variables[`BAO_${setting}`]];
+  if (!(ofVault && ofBao)) return false;
+  return setting === 'ADDR' ? !sameAddress(ofVault, ofBao) : ofVault !== ofBao;
+}
+
 function namesIn(variables: Environment, prefix: Prefix): string[] {
-  return [...LOCATION, ...CLIENT_SETTINGS]
-    .map((setting) => `${prefix}_${setting}`)
-    .filter((name) => variables[name]);
+  return SETTINGS.map((setting) => `${prefix}_${setting}`).filter((name) => variables[name]);
 }
 
 /** A final slash, the default port or a capital letter in the host doesn't make it another server. */

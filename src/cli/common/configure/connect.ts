@@ -1,4 +1,4 @@
-/** Logs in to the Vault that a plan is for, whichever Vault the shell's variables name. */
+/** Logs in to the Vault that a plan is for. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
@@ -8,7 +8,7 @@ import type { SetupPlan } from '../access/plan.ts';
 import { AdminSession } from '../caller/admin-session.ts';
 import { logInAsCaller, type VaultDeps } from '../caller/login.ts';
 import { POOL_SIZE } from '../caller/pool.ts';
-import { findServer, sameAddress } from '../caller/server.ts';
+import { findServer, sameAddress, TwoServersError } from '../caller/server.ts';
 import { linesOf } from './change.ts';
 import { Refusal } from './refusal.ts';
 
@@ -18,18 +18,17 @@ export interface Administrator extends Disposable {
   readonly vaultCli: string;
 }
 
-/** @throws Refusal */
+/** @throws Refusal, or TwoServersError if the shell is set up for another Vault */
 export async function connectAsAdministrator(
   { address, namespace = '' }: SetupPlan['vault'],
   deps: VaultDeps,
 ): Promise<Administrator> {
-  const { program } = findServer(deps.variables);
+  const { program, get } = findServer(deps.variables);
+  requireSameServer(address, deps.variables);
   const { VAULT_NAMESPACE: _, BAO_NAMESPACE: __, ...rest } = deps.variables;
   const variables = {
     ...rest,
-    // Which of the two is set decides which token helper is asked.
-    ...(rest['BAO_ADDR'] && { BAO_ADDR: address }),
-    ...((rest['VAULT_ADDR'] || !rest['BAO_ADDR']) && { VAULT_ADDR: address }),
+    ...(get('ADDR') === undefined && { VAULT_ADDR: address }),
     ...(namespace && { VAULT_NAMESPACE: namespace }),
   };
   const caller = await logInAsCaller({ ...deps, variables }).catch((error: unknown) => {
@@ -49,6 +48,21 @@ export async function connectAsAdministrator(
     ),
     [Symbol.dispose]: () => caller[Symbol.dispose](),
   };
+}
+
+/** The shell's token may belong to the shell's address. That address isn't printed, because it may contain a password. */
+function requireSameServer(address: string, shell: Environment): void {
+  const names = ['VAULT_ADDR', 'BAO_ADDR'].filter(
+    (name) => !sameAddress(shell[name] || address, address),
+  );
+  if (names.length === 0) return;
+  throw new TwoServersError(
+    [
+      `the script is for ${address}, which differs from ${names.join(' and ')}, so it is unclear which server you mean`,
+      `to use the script's address, run this, and log in there: export ${names.map((name) => `${name}=${quoted(address)}`).join(' ')}`,
+      'to use your address, print a new script with kubernetes-vault setup while that address is set',
+    ].join('\n'),
+  );
 }
 
 /** OpenBao's CLI also reads VAULT_ADDR, so many of its users have no `vault`. */
@@ -71,16 +85,11 @@ function inUsersShell(
   namespace: string,
 ): string {
   const { VAULT_ADDR, BAO_ADDR, VAULT_NAMESPACE, BAO_NAMESPACE } = shell;
-  const isSameAddress = sameAddress(BAO_ADDR || VAULT_ADDR || '', address);
   const isSameNamespace = (BAO_NAMESPACE || VAULT_NAMESPACE || '') === namespace;
-  const unset = [
-    ...OVERRIDES,
-    ...(isSameAddress ? [] : ['BAO_ADDR']),
-    ...(isSameNamespace ? [] : ['BAO_NAMESPACE']),
-  ];
+  const unset = [...OVERRIDES, ...(isSameNamespace ? [] : ['BAO_NAMESPACE'])];
   const changes = [
     ...unset.filter((name) => shell[name] !== undefined).map((name) => `-u ${name}`),
-    ...(isSameAddress ? [] : [`VAULT_ADDR=${quoted(address)}`]),
+    ...(VAULT_ADDR || BAO_ADDR ? [] : [`VAULT_ADDR=${quoted(address)}`]),
     ...(isSameNamespace ? [] : [`VAULT_NAMESPACE=${quoted(namespace)}`]),
   ];
   return changes.length === 0 ? program : `env ${changes.join(' ')} ${program}`;

@@ -78,7 +78,10 @@ test('the uninstall goes on after a timeout while Vault deletes the roles', asyn
   proxy.insteadOf(({ url }) => (url === '/v1/sys/auth/prod-pods' ? timeouts.pop() : undefined));
   const throughProxy = { ...plan, vault: { ...plan.vault, address: proxy.url } };
   assert.match(
-    await administrator.removes(throughProxy, '2>&1'),
+    await new Administrator(vault, 'vault', { VAULT_ADDR: proxy.url }).removes(
+      throughProxy,
+      '2>&1',
+    ),
     quoting(
       ['src/cli/common/configure/make-changes.ts', 'src/cli/setup/run-script.ts'],
       'not finished',

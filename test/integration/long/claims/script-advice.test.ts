@@ -22,11 +22,11 @@ test('the advised command keeps the earlier flags, so a dry run stays one, and t
   assert.equal(await commandAfter(`cat "Jo's setup" | sh`), '... | sh -s -- --as-given=settings');
 });
 
-test('the advised commands reach the script’s Vault from a shell that is set up for another', async () => {
+test('the advised commands reach the script’s Vault from a shell that has other settings', async () => {
   using other = await publishingIssuer();
   other.state.refused = /./;
   const administrator = new Administrator(vault, 'bao', {
-    VAULT_ADDR: other.issuer,
+    VAULT_ADDR: undefined,
     VAULT_AGENT_ADDR: other.issuer,
     VAULT_NAMESPACE: 'other',
     VAULT_FORMAT: 'json',

@@ -113,6 +113,17 @@ test('with two servers, it exits with 2, and names the variables of each without
   assert.doesNotMatch(said, /hunter/);
 });
 
+for (const setting of ['TOKEN', 'NAMESPACE']) {
+  test(`with one address for both CLIs, two values of ${setting} are a choice`, async () => {
+    const both = { [`VAULT_${setting}`]: 'hunter2', [`BAO_${setting}`]: 'hunter3' };
+    const variables = { ...FORWARDED, BAO_ADDR: FORWARDED.VAULT_ADDR, ...both };
+    const { code, said } = await setUp([FOR_PODS], variables);
+    assert.equal(code, 2);
+    assert.match(said, new RegExp(`VAULT_${setting} and BAO_${setting} differ`));
+    assert.doesNotMatch(said, /hunter/);
+  });
+}
+
 test('two spellings of an address are one server', async () => {
   const variables = { ...FORWARDED, BAO_ADDR: `${FORWARDED.VAULT_ADDR}/`, BAO_CACERT: 'ca.crt' };
   assert.equal((await setUp([FOR_PODS], variables)).said, '');
