@@ -1,8 +1,9 @@
 /** `check` in a whole repository and as a pre-commit hook, with the real kubectl and Helm. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { execute } from '../support/execute.ts';
 import { check } from '../support/real/check-command.ts';
-import { chartFile, configMap, type Files } from '../support/real/repository.ts';
+import { chartFile, configMap, type Files, repositoryWith } from '../support/real/repository.ts';
 
 const [RIGHT, WRONG] = ['DB = ./db#password', 'DB = ./db'];
 const patch = (name: string, line: string) => `apiVersion: v1
@@ -36,6 +37,13 @@ const CHART: Files = {
   'chart/Chart.yaml': chartFile('api'),
   'chart/values.yaml': `env: ${RIGHT}`,
   'chart/templates/api.yaml': pod('api', '{{ .Values.env | quote }}'),
+};
+const LINKED: Files = {
+  'real/web.yaml': pod('web', WRONG),
+  'real/loop': { link: '../real' },
+  'apps/api.yaml': pod('api', RIGHT),
+  'apps/up': { link: '..' },
+  'apps/web': { link: '../real' },
 };
 const SHOP: Files = { ...TOOLS, ...OVERLAYS, ...CHART };
 const PLANTED: Files = {
@@ -246,6 +254,10 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
     '.',
     /^1 .*not checked: other\. /s,
   ],
+  ['a symlink to a directory is followed', LINKED, '-R apps', /^1 .*real\/web\.yaml/s],
+  ['a symlink to an unread directory fails', LINKED, 'apps', /^1 .*apps\/web: .* -R/s],
+  ['an excluded symlink passes', LINKED, 'apps --exclude apps/web', /^0 Pod/],
+  ['an excluded symlink is not followed', LINKED, '-R apps --exclude apps/web', /^0 /],
   ['an excluded subdirectory passes', BESIDE, '. --exclude k8s', /^0 Pod/],
   ['an excluded file in a subdirectory passes', BESIDE, `. --exclude ${K8S}`, /^0 Pod/],
   [
@@ -353,3 +365,10 @@ for (const [place, location, files] of [
     assert.equal(found[1], location);
   });
 }
+
+test('a packaged chart is checked, alone or among other inputs', async () => {
+  const cwd = repositoryWith({ ...CHART, 'chart/values.yaml': `env: ${WRONG}` });
+  await execute('tar', ['czf', 'api.tgz', 'chart'], { cwd });
+  for (const words of [`${cwd}/api.tgz`, `a.yaml ${cwd}/api.tgz`, `-R ${cwd}/api.tgz`])
+    assert.match(await check({ 'a.yaml': pod('a', RIGHT) }, words), /^1 .*\[invalid-line\]/s);
+});

@@ -18,7 +18,14 @@ import {
   readWhole,
   renderingOf,
 } from './inputs.ts';
-import { isChartFolder, isNamedPipe, pathsOf, releaseNameFor, releaseOf } from './operands.ts';
+import {
+  isChartArchive,
+  isChartFolder,
+  isNamedPipe,
+  pathsOf,
+  releaseNameFor,
+  releaseOf,
+} from './operands.ts';
 import { folderOf, isFile, isFolder, isKustomization } from './paths.ts';
 import { readPlainFile } from './plain-files.ts';
 import { type Rendering, render } from './render.ts';
@@ -44,6 +51,11 @@ export async function readInputs(
   const { kustomize = [], recursive: isRecursive = false } = input;
   const paths = pathsOf(input);
   const options = { ...input, ...supervision, variables, valueFlags: capabilitiesIn(input) };
+  const renderChart = (chart: string): Promise<Rendering> =>
+    render(
+      { ...input, valueFlags: options.valueFlags, name: releaseNameFor(chart), chart },
+      variables,
+    );
   const named: Result[][] = [];
   const searched: string[] = [];
   for (const folder of kustomize) named.push([await readKustomization(folder, variables)]);
@@ -53,15 +65,10 @@ export async function readInputs(
     const isStream =
       !(isFile(path) || isFolder(path)) || /^(-$|\/dev\/(fd|stdin)|\/proc\/)/.test(path);
     if (isStream || (!isRecursive && isEmptyManifest(path))) named.push([await readWhole(path)]);
+    else if (isChartArchive(path)) named.push([await renderChart(path)]);
     else if (isRecursive || isComponent(path)) searched.push(path);
     else if (isKustomization(folder)) named.push([await readKustomization(folder, variables)]);
-    else if (isChartFolder(path))
-      named.push([
-        await render(
-          { ...input, valueFlags: options.valueFlags, name: releaseNameFor(path), chart: path },
-          variables,
-        ),
-      ]);
+    else if (isChartFolder(path)) named.push([await renderChart(path)]);
     else if (isFolder(path)) named.push(readFolder(path, input));
     else searched.push(path);
   }

@@ -30,6 +30,10 @@ export function releaseNameFor(chart: string): string {
 
 export const isChartFolder = (path: string): boolean => hasChart(path) && !isKustomization(path);
 
+export const isChartArchive = (path: string): boolean => ARCHIVE.test(path) && isFile(path);
+
+const isLocalChart = (path: string): boolean => isChartFolder(path) || isChartArchive(path);
+
 /** Undefined if the operands are paths. */
 export function releaseOf(input: Operands): Pick<Release, 'name' | 'chart'> | undefined {
   const { operands, chartFlags, valueFlags, recursive, kustomize = [] } = input;
@@ -37,7 +41,7 @@ export function releaseOf(input: Operands): Pick<Release, 'name' | 'chart'> | un
   const isSearch =
     recursive && existsSync(first) && !valueFlags.some((flag) => /^--(set|values)/.test(flag));
   if (isSearch && operands.every((path) => existsSync(path))) return undefined;
-  if (operands.length === 1 && isChartFolder(first) && kustomize.length === 0)
+  if (operands.length === 1 && isLocalChart(first) && kustomize.length === 0)
     return { name: releaseNameFor(first), chart: first };
   if (operands.length !== 2 || isStandardInput(chart) || /^\.|[/\\]/.test(first)) return undefined;
   const release = { name: first, chart };
@@ -58,7 +62,7 @@ export function separateChart<T extends Operands>(input: T): T[] {
   if (kustomize.length === 0 && releaseOf(input)) return [input];
   const alone = { ...input, kustomize: [], recursive: false };
   const isChart = (path: string): boolean =>
-    existsSync(path) ? isChartFolder(path) || ARCHIVE.test(path) : !isStandardInput(path);
+    existsSync(path) ? isLocalChart(path) : !isStandardInput(path);
   const chart = [2, 1]
     .flatMap((length) =>
       operands
@@ -69,7 +73,7 @@ export function separateChart<T extends Operands>(input: T): T[] {
   if (chart === undefined) return [input];
   const plain = { ...input, kustomize: [], chartFlags: [], valueFlags: [] };
   const partFor = (path: string): T => {
-    if (!isChartFolder(path)) return { ...plain, operands: [path] };
+    if (!isLocalChart(path)) return { ...plain, operands: [path] };
     throw new InputError(`specify only one chart. For ${path}, pass the output of helm template`);
   };
   return [

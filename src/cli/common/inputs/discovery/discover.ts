@@ -23,7 +23,7 @@ import {
 import type { Skipped } from '../skipped.ts';
 import { chartAround, type FoundChart, isPartOf, isValuesFile } from './charts.ts';
 import { type Kustomization, Kustomizations } from './kustomizations.ts';
-import { filesUnder, isExcluded, parentsOf, rootOf, targetIn } from './tree.ts';
+import { filesUnder, isExcluded, linkedFolder, parentsOf, rootOf, targetIn } from './tree.ts';
 
 export interface FoundOverlay {
   readonly overlay: string;
@@ -54,10 +54,7 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
   const unreadable: Skipped[] = [];
   const isIncluded = (path: string): boolean => !isExcluded(path, options.exclude);
   const named = new Set(paths.filter(isFile));
-  const listed = paths
-    .filter(isFolder)
-    .flatMap((folder) => filesUnder(folder, (one) => unreadable.push(one)))
-    .filter((file) => isYamlOrTemplateName(file) || isKustomizationFile(file) || isFolder(file));
+  const listed = listFiles(root, paths.filter(isFolder), isIncluded, (one) => unreadable.push(one));
   const kustomizations = new Kustomizations(root);
   // An overlay can be anywhere in the tree. Without a repository, that tree may be the whole home directory.
   const mayBeUsed = (file: string): boolean =>
@@ -78,10 +75,8 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
       return [
         notRead(file, "it is a symlink that is broken or leads outside the repository's files"),
       ];
-    if (!isFile(target)) {
-      const isSearched = isFolder(target) && paths.some((path) => isWithin(path, target));
-      return isSearched ? [] : [notRead(file, 'it is not a regular file')];
-    }
+    if (isFolder(target)) return [];
+    if (!isFile(target)) return [notRead(file, 'it is not a regular file')];
     const chart = chartAround(root, file);
     if (chart !== undefined && isPartOf(chart, file)) {
       const asWritten = options.isRecursive ? undefined : readPlainFile(shown(file));
@@ -120,6 +115,28 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
     .filter(isIncluded)
     .flatMap(classify)
     .concat(unreadable.filter(({ path }) => isIncluded(resolve(path))));
+}
+
+/** Lists what may be a manifest, and the symlinks to directories. It follows those, except where Helm does. */
+function listFiles(
+  root: string,
+  folders: readonly string[],
+  isIncluded: (path: string) => boolean,
+  onUnreadable: (skipped: Skipped) => void,
+): string[] {
+  const queue = [...folders];
+  const listed: string[] = [];
+  for (const folder of queue) {
+    for (const file of filesUnder(folder, onUnreadable)) {
+      const isLink = isFolder(file);
+      if (isLink || isYamlOrTemplateName(file) || isKustomizationFile(file)) listed.push(file);
+      const target = isLink && isIncluded(file) && linkedFolder(root, file);
+      if (!target || queue.some((one) => isWithin(one, target))) continue;
+      const chart = chartAround(root, file);
+      if (chart === undefined || !isPartOf(chart, file)) queue.push(target);
+    }
+  }
+  return listed;
 }
 
 /** An overlay is a kustomization that no other one uses. Only its output is complete. */

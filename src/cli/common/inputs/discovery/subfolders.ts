@@ -6,7 +6,7 @@ import { isFile, isKustomizationFile, shown } from '../paths.ts';
 import { fileAsksForSecrets } from '../plain-files.ts';
 import { type IgnoreFile, ignoreFileIn, isIgnored } from './git-ignore.ts';
 import { Kustomizations } from './kustomizations.ts';
-import { IGNORED, parentsOf, rootOf, targetIn } from './tree.ts';
+import { IGNORED, linkedFolder, parentsOf, rootOf, targetIn } from './tree.ts';
 
 export interface Subfolder {
   readonly path: string;
@@ -30,17 +30,32 @@ export function subfoldersWithRequests(
   const root = rootOf(given);
   const kustomizations = new Kustomizations(root);
 
+  const folderToSearch = (
+    entry: Dirent,
+    path: string,
+    rules: readonly IgnoreFile[],
+  ): string | undefined => {
+    // Hidden directories belong to tools, or to other checkouts.
+    if (entry.name.startsWith('.') || IGNORED.includes(entry.name)) return undefined;
+    const folder = entry.isSymbolicLink() ? linkedFolder(root, path) : entry.isDirectory() && path;
+    return folder && !(isIgnored(path, rules) || [path, folder].some(search.skips))
+      ? folder
+      : undefined;
+  };
+
   const verdictOn = (subfolder: string, outer: readonly IgnoreFile[]): boolean | undefined => {
     let isComplete = true;
     // Manifests are rarely deep, so the search goes level by level.
-    const queue = [{ folder: subfolder, outer }];
-    for (const { folder, outer } of queue) {
+    const queue = new Map([[subfolder, outer]]);
+    for (const [folder, outer] of queue) {
       const listed = entriesOf(folder);
       isComplete &&= listed !== undefined;
       const rules = [...outer, ...ignoreFileIn(root, folder)];
       for (const entry of listed ?? []) {
         const path = join(folder, entry.name);
-        if (isSearched(entry, path, rules, search)) queue.push({ folder: path, outer: rules });
+        const inner = folderToSearch(entry, path, rules);
+        if (inner !== undefined && !queue.has(inner))
+          queue.set(inner, rulesFor(inner, path, rules));
         const isYaml = isYamlOrTemplateName(path) || isKustomizationFile(path);
         const file = isYaml && !entry.name.startsWith('.') ? targetIn(root, path) : undefined;
         if (file === undefined || !isFile(file) || search.skips(path)) continue;
@@ -59,18 +74,19 @@ export function subfoldersWithRequests(
     .concat(ignoreFileIn(root, given));
   return (entriesOf(given) ?? []).flatMap((entry) => {
     const subfolder = join(given, entry.name);
-    const verdict = isSearched(entry, subfolder, rules, search) && verdictOn(subfolder, rules);
+    const target = folderToSearch(entry, subfolder, rules);
+    const verdict = target !== undefined && verdictOn(target, rulesFor(target, subfolder, rules));
     return verdict === false ? [] : { path: shown(subfolder), requestsSecrets: verdict };
   });
 }
 
-/** Hidden directories belong to tools, or to other checkouts. */
-function isSearched(entry: Dirent, path: string, rules: readonly IgnoreFile[], { skips }: Search) {
-  return (
-    entry.isDirectory() &&
-    !(entry.name.startsWith('.') || IGNORED.includes(entry.name)) &&
-    !(isIgnored(path, rules) || skips(path))
-  );
+/** The rules around a symlink don't apply to its target. */
+function rulesFor(
+  target: string,
+  path: string,
+  rules: readonly IgnoreFile[],
+): readonly IgnoreFile[] {
+  return target === path ? rules : [];
 }
 
 function entriesOf(folder: string): Dirent[] | undefined {

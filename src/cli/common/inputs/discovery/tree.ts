@@ -45,6 +45,12 @@ export function targetIn(root: string, path: string): string | undefined {
   }
 }
 
+/** The directory in the tree that a symlink leads to. One that contains the symlink would be a loop. */
+export function linkedFolder(root: string, link: string): string | undefined {
+  const target = targetIn(root, link);
+  return target !== undefined && isFolder(target) && !isWithin(target, link) ? target : undefined;
+}
+
 /** Lists everything but directories, in the order of the names. Symlinks are listed, and not followed. */
 export function filesUnder(folder: string, onUnreadable?: (skipped: Skipped) => void): string[] {
   try {
