@@ -127,7 +127,7 @@ test('the command gets the variables, files and volumes of its container, but no
   ];
   const script = `printenv A B D E MINE LOG_LEVEL VAULT_TOKEN BAO_TOKEN; cd "$CREDENTIALS_PATH"
     cat one conf etc/db/password; base64 raw; stat -c %a .. . raw; exit 7`;
-  const variables = { MINE: 'mine', BAO_TOKEN: 'other' };
+  const variables = { MINE: 'mine', BAO_TOKEN: developer.VAULT_TOKEN };
   const { stdout, stderr, ending } = await run(items, script, { variables });
   assert.equal(ending, 7, stderr);
   assert.equal(

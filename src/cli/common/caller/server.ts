@@ -33,23 +33,11 @@ export interface Server {
 /** Every command exits with 2 after this error. Its message has no value of a variable, because any may hold a secret. */
 export class TwoServersError extends InputError {}
 
-/**
- * A setting belongs to the address with its prefix. The other prefix only fills a gap.
- * @throws TwoServersError, which is an InputError
- */
+/** @throws TwoServersError, which is an InputError */
 export function findServer(variables: Environment): Server {
   const { VAULT_ADDR, BAO_ADDR } = variables;
-  const conflict = VAULT_ADDR && BAO_ADDR && SETTINGS.find((one) => differs(one, variables));
-  if (conflict) {
-    // With only its address unset, a server's token and namespace would apply to the other server.
-    throw new TwoServersError(
-      [
-        `VAULT_${conflict} and BAO_${conflict} differ, so it is unclear which one you mean`,
-        `to use VAULT_${conflict}, run: unset ${namesIn(variables, 'BAO').join(' ')}`,
-        `to use BAO_${conflict}, run: unset ${namesIn(variables, 'VAULT').join(' ')}`,
-      ].join('\n'),
-    );
-  }
+  // Both CLIs read VAULT_ADDR, but only OpenBao's reads BAO_ADDR.
+  if (VAULT_ADDR) requireOneServer(variables);
   const isBao = BAO_ADDR && !VAULT_ADDR;
   const [own, other]: [Prefix, Prefix] = isBao ? ['BAO', 'VAULT'] : ['VAULT', 'BAO'];
   const nameOf = (setting: Setting): string =>
@@ -68,8 +56,23 @@ function differs(setting: Setting, variables: Environment): boolean {
   return setting === 'ADDR' ? !sameAddress(ofVault, ofBao) : ofVault !== ofBao;
 }
 
-function namesIn(variables: Environment, prefix: Prefix): string[] {
-  return SETTINGS.map((setting) => `${prefix}_${setting}`).filter((name) => variables[name]);
+function requireOneServer(variables: Environment): void {
+  const conflicts = SETTINGS.filter((setting) => differs(setting, variables));
+  const [first] = conflicts;
+  if (first === undefined) return;
+  // With only its address unset, a server's token and namespace would apply to the other server.
+  const namesOf = (prefix: Prefix): string =>
+    (first === 'ADDR' ? SETTINGS : conflicts)
+      .map((setting) => `${prefix}_${setting}`)
+      .filter((name) => variables[name])
+      .join(' ');
+  throw new TwoServersError(
+    [
+      `VAULT_${first} and BAO_${first} differ, so it is unclear which one you mean`,
+      `to use VAULT_${first}, run: unset ${namesOf('BAO')}`,
+      `to use BAO_${first}, run: unset ${namesOf('VAULT')}`,
+    ].join('\n'),
+  );
 }
 
 /** A final slash, the default port or a capital letter in the host doesn't make it another server. */

@@ -114,12 +114,12 @@ test('with two servers, it exits with 2, and names the variables of each without
 });
 
 for (const setting of ['TOKEN', 'NAMESPACE']) {
-  test(`with one address for both CLIs, two values of ${setting} are a choice`, async () => {
+  test(`both CLIs read VAULT_ADDR, so two values of ${setting} are a choice`, async () => {
     const both = { [`VAULT_${setting}`]: 'hunter2', [`BAO_${setting}`]: 'hunter3' };
-    const variables = { ...FORWARDED, BAO_ADDR: FORWARDED.VAULT_ADDR, ...both };
+    const variables = { ...FORWARDED, ...both };
     const { code, said } = await setUp([FOR_PODS], variables);
     assert.equal(code, 2);
-    assert.match(said, new RegExp(`VAULT_${setting} and BAO_${setting} differ`));
+    assert.match(said, new RegExp(`differ.*unset BAO_${setting}\n.*unset VAULT_${setting}\n`, 's'));
     assert.doesNotMatch(said, /hunter/);
   });
 }
