@@ -3,7 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { InitError, mergeErrors } from '../../shared/wire/termination.ts';
 import type { PodSecretsDeps, WaitAfter } from '../context/pod-secrets.ts';
 import { planSecrets, requestedSecrets, type SecretPlan } from './plan/plan.ts';
-import { looksLikeAction, type RequestedSecret, requestFor, requestKey } from './read/request.ts';
+import {
+  looksLikeAction,
+  type RequestedSecret,
+  requestFor,
+  requestKey,
+  type SecretRequest,
+} from './read/request.ts';
 import { expiresAt } from './refresh/due-time.ts';
 import { ignoreVaultError, isRevocable, renewLease } from './refresh/leases.ts';
 import { type Output, type OutputDeps, renderOutputs } from './write/outputs.ts';
@@ -67,35 +73,50 @@ async function renewOrDrop({ clock, reader }: FirstDeps, key: string): Promise<v
  * @throws InitError with every problem that was found
  */
 export async function readOutputs(deps: FirstDeps, deadlineAt?: number): Promise<Output[]> {
-  const outputs = await readSome(deps, (requested) => !mayCreateLease(requested), deadlineAt);
+  const outputs = await readSome(deps, (request) => !mayCreateLease(request), deadlineAt);
   return outputs.some(({ error }) => error) ? readSome(deps, () => true, deadlineAt) : outputs;
 }
 
 async function readSome(
   deps: FirstDeps,
-  isDue: (requested: RequestedSecret) => boolean,
+  isDue: (request: SecretRequest) => boolean,
   deadlineAt: number | undefined,
 ): Promise<Output[]> {
   const { reader, plan } = deps;
   const failures = new Map<string, InitError>();
+  // A read that was started ahead counts as a failure only once a template gets to it, so the errors keep their order.
+  const ahead = new Map<string, Promise<void>>();
+  let isRendered = false;
+  const load = (requested: RequestedSecret) =>
+    reader.load(requested, deadlineAt, () => isRendered || failures.size > 0);
+  const readAhead = (request: SecretRequest) => {
+    const key = requestKey(request);
+    if (ahead.has(key) || reader.answers.get(key) !== undefined) return;
+    const loading = load({ request, optional: false });
+    loading.catch(() => {});
+    ahead.set(key, loading);
+  };
   const tryRead = (requested: RequestedSecret) =>
-    reader
-      .load(requested, deadlineAt, () => failures.size > 0)
-      .catch((error: unknown) => {
-        if (!(error instanceof InitError)) throw error;
-        failures.set(requestKey(requested.request), error);
-      });
+    (ahead.get(requestKey(requested.request)) ?? load(requested)).catch((error: unknown) => {
+      if (!(error instanceof InitError)) throw error;
+      failures.set(requestKey(requested.request), error);
+    });
   const unread = requestedSecrets(plan).filter(
     ({ request }) => !reader.answers.has(requestKey(request)),
   );
-  await Promise.all(unread.filter(isDue).map(tryRead));
+  await Promise.all(unread.filter(({ request }) => isDue(request)).map(tryRead));
 
-  const outputs = await renderOutputs(deps, async (requested) => {
+  const outputs = await renderOutputs(deps, async (requested, upcoming) => {
     const key = requestKey(requested.request);
-    if (!isDue(requested)) throw POSTPONED;
+    if (!isDue(requested.request)) throw POSTPONED;
+    // If the token has limited uses, the order of the requests decides which of them fails.
+    if (reader.access.login.uses === 0)
+      upcoming((next) => isDue(next) && !failures.has(requestKey(next))).forEach(readAhead);
     if (!failures.has(key)) await tryRead(requested);
     if (failures.has(key)) throw failures.get(key);
   });
+  isRendered = true;
+  await Promise.allSettled(ahead.values());
   // An output stops at its first problem, so the failed reads can add to these.
   const [first, ...others] = [
     ...outputs.flatMap(({ error }) => (error && error !== POSTPONED ? error : [])),
@@ -105,6 +126,6 @@ async function readSome(
   return outputs;
 }
 
-function mayCreateLease({ request }: RequestedSecret): boolean {
-  return request.args !== undefined || looksLikeAction(request.path);
+function mayCreateLease({ path, args }: SecretRequest): boolean {
+  return args !== undefined || looksLikeAction(path);
 }

@@ -42,7 +42,18 @@ const workloads = NUMBERS.map((at) => ({
   ...webWith({ env: `A = ./s${at}#a` }),
   metadata: { name: `web${at}` },
 }));
+const uses = NUMBERS.map((at) => `{{ with secret "./s${at}" }}{{ .Data.data.a }}{{ end }}`);
+const branch = [
+  webWith({ templates: 'files' }),
+  {
+    kind: 'ConfigMap',
+    metadata: { name: 'files' },
+    data: { all: `{{ if true }}${uses.join('')}{{ else }}{{ secret "./other" }}{{ end }}` },
+  },
+];
 for (const [what, line, items] of [
+  ['run reads the 50 secrets of a branch', RUN, branch],
+  ['check reads the 50 secrets of a branch', CHECK, branch],
   ['run reads 50 variables', RUN, [webWith({ env: variables })]],
   ['run reads 50 files', RUN, [webWith({ secrets: files })]],
   ['check reads 50 variables', CHECK, [webWith({ env: variables })]],
@@ -71,6 +82,16 @@ for (const line of [RUN, CHECK]) {
     const { printed } = await start(line, [webWith({ env })], proxy);
     assert.deepEqual(printed.match(/\b[ABC](?= needs)/g), ['A', 'B', 'C'], printed);
     assert.deepEqual(namesRead(proxy).toSorted(), ['shop/early', 'shop/late']);
+  });
+
+  test(`${command} reads the missing secrets of a branch once, and reports the first`, async () => {
+    await using proxy = await faultyProxy(vault.addr);
+    proxy.faults.order({ fault: { kind: 'delay', ms: 200 }, url: /data\/apps\/shop\/late/ });
+    const calls = ['s1', 'late', 'early'].map((name) => `{{ $_ := secret "./${name}" }}`);
+    const env = `A = {{ if true }}${calls.join('')}{{ end }}`;
+    const { printed } = await start(line, [webWith({ env })], proxy);
+    assert.deepEqual(printed.match(/(?<=no usable secret at )\S+/g), ['secret/apps/shop/late']);
+    assert.deepEqual(namesRead(proxy).toSorted(), ['shop/early', 'shop/late', 'shop/s1']);
   });
 
   test(`${command} waits for a rate limit, at the login and for secrets`, async () => {

@@ -24,6 +24,7 @@ import { readEntry } from '../../../writer/read-entry.ts';
 import type { Source } from '../../../writer/sources.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { Caller } from './login.ts';
+import { mapInPool } from './pool.ts';
 
 export class DeniedError extends InitError {
   constructor(message: string) {
@@ -90,7 +91,16 @@ export class CallerRenderer {
 
   render(guard: Guard, files = this.#files): Promise<Output[]> {
     const deps = { plan: { files }, reader: this.#reader, environment: this.#environment };
-    return renderOutputs(deps, (requested) => this.load(guard, requested));
+    const mayReadAhead = (request: SecretRequest) =>
+      isKvRead(request, this.#reader.mounts.cached(request.path)) &&
+      !this.#loads.has(useOf({ request, optional: false }));
+    return renderOutputs(deps, async (requested, upcoming) => {
+      // `load` keeps each failure, and throws it again when the template gets to that secret.
+      await mapInPool(upcoming(mayReadAhead), (request) =>
+        this.load(guard, { request, optional: false }),
+      ).catch(() => {});
+      await this.load(guard, requested);
+    });
   }
 
   /** Passes a request to the guard, unless its answer or its failure is known. */
@@ -98,8 +108,7 @@ export class CallerRenderer {
     const key = requestKey(requested.request);
     const { answers } = this.#reader;
     if (requested.optional ? answers.has(key) : answers.get(key) !== undefined) return;
-    // A missing secret fails only the uses that aren't optional.
-    const use = `${requested.optional} ${key}`;
+    const use = useOf(requested);
     const loading = this.#loads.get(use) ?? guard(requested);
     this.#loads.set(use, loading);
     await loading;
@@ -250,6 +259,11 @@ export class CallerRenderer {
     } else if (isLiteral || !(error instanceof InitError)) return error;
     return new InitError('secret-missing', `Vault has no usable secret at ${name}`);
   }
+}
+
+/** A missing secret fails only the uses that aren't optional. */
+function useOf({ request, optional }: RequestedSecret): string {
+  return `${optional} ${requestKey(request)}`;
 }
 
 /** Whether a template has the path as a string, such as in a branch. */

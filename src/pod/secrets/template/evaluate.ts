@@ -35,6 +35,15 @@ const TOP_LEVEL_DOT = new Missing(
 );
 
 /**
+ * What `callExternal` can return for a secret that has not been read, to find out which calls come after it. The
+ * evaluation then skips whatever depends on the secret's content, and its output is useless. Like every secret, this
+ * value is not empty, so the body of `with secret` is evaluated.
+ */
+export const UNREAD_SECRET: Value = new Map([['', null]]);
+/** Any value that is computed from an unread secret. */
+const UNKNOWN: Value = new Map();
+
+/**
  * Evaluates a parsed template. The result is a byte string, with one character for each byte.
  * @param noValue what to print for a null or a missing field, which is otherwise an error
  * @throws TemplateProblem, and whatever `callExternal` throws
@@ -97,25 +106,26 @@ class Evaluation {
 
   #print(pipe: Pipe, dot: Value): void {
     const value = this.#pipe(pipe, dot);
-    if (pipe.variables.length > 0) return;
+    if (pipe.variables.length > 0 || isUnknown(value)) return;
     const standIn = value === null || value instanceof Missing ? this.#noValue : undefined;
     const text =
       standIn ?? inCall('print', pipe.offset, () => print(requireValue(value, pipe.offset)));
     this.#write(text, pipe.offset);
   }
 
-  #ifOrWith({ kind, pipe, body, otherwise }: Block, dot: Value): Jump {
+  #ifOrWith(block: Block, dot: Value): Jump {
+    const { kind, pipe, body, otherwise } = block;
     const value = this.#pipe(pipe, dot);
+    if (value === UNKNOWN) return this.#skip(block);
     if (!isTruthy(value)) return this.run(otherwise, dot);
     return this.run(body, kind === 'with' ? value : dot);
   }
 
-  #range({ pipe, body, otherwise }: Block, dot: Value): Jump {
-    const items = rangedOver(
-      this.#pipe({ ...pipe, variables: [] }, dot),
-      pipe.offset,
-      this.#budget,
-    );
+  #range(block: Block, dot: Value): Jump {
+    const { pipe, body, otherwise } = block;
+    const collection = this.#pipe({ ...pipe, variables: [] }, dot);
+    if (isUnknown(collection)) return this.#skip(block);
+    const items = rangedOver(collection, pipe.offset, this.#budget);
     if (!isTruthy(items)) return this.run(otherwise, dot);
     const [first, second] = pipe.variables;
     for (const [position, value] of items.entries()) {
@@ -129,6 +139,17 @@ class Evaluation {
       if (jump === 'break') break;
     }
     return undefined;
+  }
+
+  /**
+   * Passes over a part that only an unread secret can decide to evaluate.
+   * @throws TemplateProblem if the part could change what follows it: with a jump, a variable or `mustEnv`
+   */
+  #skip(part: Node | Operand): undefined {
+    this.#budget.countStep(0);
+    if (affectsWhatFollows(part)) throw new TemplateProblem('depends on an unread secret');
+    if ('pipe' in part) for (const operand of part.pipe.commands.flat()) this.#skip(operand);
+    if ('body' in part) for (const node of [...part.body, ...part.otherwise]) this.#skip(node);
   }
 
   /** With `=` (`assigns` is true), this updates the innermost variable of that name. With `:=`, it declares one. */
@@ -175,6 +196,7 @@ class Evaluation {
     });
     if (piped !== undefined)
       values.push(ACCEPTS_MISSING.has(name) ? piped : requireField(piped, offset));
+    if (values.some(isUnknown)) return UNKNOWN;
     const call = functions.get(name) ?? ((...args) => this.#callExternal(name, args));
     const result = inCall(name, offset, () => {
       // Both the arguments and the result are checked, so that no call can use much memory.
@@ -190,10 +212,11 @@ class Evaluation {
   #shortCircuit(stopOn: boolean, operands: readonly Operand[], dot: Value, piped?: Value): Value {
     let value: Value = null;
     for (const operand of operands) {
-      value = this.#operand(operand, dot);
-      if (isTruthy(value) === stopOn) return value;
+      if (value === UNKNOWN) this.#skip(operand);
+      else value = this.#operand(operand, dot);
+      if (value !== UNKNOWN && isTruthy(value) === stopOn) return value;
     }
-    return piped ?? value;
+    return value === UNKNOWN ? value : (piped ?? value);
   }
 
   #operand(operand: Operand, dot: Value): Value {
@@ -213,8 +236,20 @@ class Evaluation {
   }
 }
 
+function isUnknown(value: Value): boolean {
+  return value === UNKNOWN || value === UNREAD_SECRET;
+}
+
+function affectsWhatFollows(part: Node | Operand): boolean {
+  if (part.kind === 'function') return part.name === 'mustEnv';
+  // A declaration ends with its block, but one in parentheses outlasts an `and` or `or`.
+  if (part.kind === 'pipe') return part.pipe.variables.length > 0;
+  return 'pipe' in part ? part.pipe.assigns : part.kind === 'break' || part.kind === 'continue';
+}
+
 function accessFields(value: Value, names: readonly string[], offset: number): Value {
   return names.reduce((parent, name) => {
+    if (isUnknown(parent)) return UNKNOWN;
     const map = requireValue(parent, offset);
     if (!isMap(map))
       throw new TemplateProblem(`${kindOf(map)} has no field ${fromByteString(name)}`, offset);

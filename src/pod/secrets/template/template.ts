@@ -9,7 +9,7 @@ import {
   type SecretRequest,
   slashOf,
 } from '../read/request.ts';
-import { evaluateTemplate } from './evaluate.ts';
+import { evaluateTemplate, UNREAD_SECRET } from './evaluate.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
 import { includes } from './search.ts';
@@ -31,7 +31,13 @@ import {
  * Fetches a secret, and resolves with Vault's JSON answer (`data`, `lease_id` and so on). To keep all digits of a
  * number, pass it as a `JSON.rawJSON` value.
  */
-export type ReadSecret = (request: SecretRequest) => Promise<Json>;
+export type ReadSecret = (request: SecretRequest, upcoming: Upcoming) => Promise<Json>;
+
+/**
+ * Lists the requests that a rendering makes from the current one on, whatever the unread secrets contain, unless it
+ * fails because of one of them. The list ends before the first request that `accepts` rejects.
+ */
+export type Upcoming = (accepts: (request: SecretRequest) => boolean) => SecretRequest[];
 
 export interface Template {
   readonly source: string;
@@ -110,14 +116,31 @@ export async function renderTemplate(
 ): Promise<Buffer> {
   const answers = new Map<string, StrictMap>();
   const secrets: [SecretRequest, SecretData][] = [];
-  const callExternal = (name: string, args: readonly Value[]): Value => {
-    if (name !== 'secret' && name !== 'pkiCert') return readEnvironment(name, args, environment);
-    const request = inFolder(requestOf(args), folder);
-    if (request === undefined) throw new TemplateProblem(`is refused, because ${NO_FOLDER}`);
-    const answer = answers.get(requestKey(request));
-    if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
-    if (answers.size < MAX_SECRETS) throw new SecretNeededError(request);
-    throw new TemplateProblem(`is used for more than ${MAX_SECRETS} secrets`);
+  const evaluate = (onUnread: (request: SecretRequest) => Value) => {
+    const callExternal = (name: string, args: readonly Value[]): Value => {
+      if (name !== 'secret' && name !== 'pkiCert') return readEnvironment(name, args, environment);
+      const request = inFolder(requestOf(args), folder);
+      if (request === undefined) throw new TemplateProblem(`is refused, because ${NO_FOLDER}`);
+      const answer = answers.get(requestKey(request));
+      if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
+      if (answers.size < MAX_SECRETS) return onUnread(request);
+      throw new TemplateProblem(`is used for more than ${MAX_SECRETS} secrets`);
+    };
+    return evaluateTemplate(nodes, callExternal, noValue);
+  };
+  const upcoming: Upcoming = (accepts) => {
+    const found = new Map<string, SecretRequest>();
+    try {
+      evaluate((request) => {
+        if (answers.size + found.size >= MAX_SECRETS || !accepts(request)) interrupt(request);
+        found.set(requestKey(request), found.get(requestKey(request)) ?? request);
+        return UNREAD_SECRET;
+      });
+    } catch (error) {
+      // The rendering reports a problem itself, if it gets that far.
+      if (!(error instanceof TemplateProblem || error instanceof SecretNeededError)) throw error;
+    }
+    return [...found.values()];
   };
   // The evaluator is synchronous. When it needs a secret that has not been read yet, it throws SecretNeededError, and the
   // evaluation starts over once that secret has been read.
@@ -126,7 +149,7 @@ export async function renderTemplate(
       // The evaluator's strings hold one byte per character, and the latin1 encoding keeps those bytes unchanged.
       const content = withPosition(
         source,
-        () => Buffer.from(evaluateTemplate(nodes, callExternal, noValue), 'latin1'),
+        () => Buffer.from(evaluate(interrupt), 'latin1'),
         secrets,
       );
       for (const [request, data] of secrets)
@@ -134,7 +157,7 @@ export async function renderTemplate(
       return content;
     } catch (error) {
       if (!(error instanceof SecretNeededError)) throw error;
-      const json = await read(error.request);
+      const json = await read(error.request, upcoming);
       const answer = withPosition(source, () => toSecretValue(json));
       answers.set(requestKey(error.request), answer);
       const data = answer.get('Data');
@@ -186,6 +209,10 @@ class SecretNeededError extends Error {
     super();
     this.request = request;
   }
+}
+
+function interrupt(request: SecretRequest): never {
+  throw new SecretNeededError(request);
 }
 
 class MissingVariableProblem extends TemplateProblem {}

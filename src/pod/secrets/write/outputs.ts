@@ -24,7 +24,7 @@ import {
   type SecretRequest,
   typedPath,
 } from '../read/request.ts';
-import { renderTemplate, TemplateError } from '../template/template.ts';
+import { renderTemplate, TemplateError, type Upcoming } from '../template/template.ts';
 import {
   kubeletLine,
   MissingFieldError,
@@ -94,12 +94,17 @@ export function findOutput(
 }
 
 /**
+ * Puts the answer for a secret into the reader, or throws an InitError.
+ * @param upcoming lists the KV secrets that a template needs next, for a caller that has a pool to read them ahead
+ */
+type Load = (requested: RequestedSecret, upcoming: Upcoming) => Promise<void>;
+
+/**
  * Renders all outputs from the reader's latest answers, and reads any secret that the reader does not have yet.
- * @param load puts the answer for such a secret into the reader, or throws an InitError
  */
 export async function renderOutputs(
   deps: OutputDeps,
-  load = (requested: RequestedSecret): Promise<void> => deps.reader.load(requested),
+  load: Load = (requested) => deps.reader.load(requested),
 ): Promise<Output[]> {
   const { plan, reader } = deps;
   // All outputs use the same answer for a secret, even if a newer one arrives during rendering.
@@ -108,12 +113,15 @@ export async function renderOutputs(
   for (const planned of plannedOutputs(plan)) {
     const { name, isVariable } = planned;
     const sources = new Map<string, OutputSource>();
-    const read: ReadSecret = async ({ request, optional, inTemplate }) => {
+    const read: ReadSecret = async ({ request, optional, inTemplate }, upcoming) => {
       const key = requestKey(request);
       // The secret may not have been read yet: a template can compute a path from another secret, and the annotations
       // can change between two runs of the sidecar.
       if (optional ? !reader.answers.has(key) : reader.answers.get(key) === undefined) {
-        await load({ request, optional });
+        await load(
+          { request, optional },
+          (accepts) => upcoming?.((next) => isConfirmedKvRead(reader, next) && accepts(next)) ?? [],
+        );
       }
       const answer = answers.get(key) ?? reader.answers.get(key);
       answers.set(key, answer);
@@ -141,8 +149,16 @@ export async function renderOutputs(
   return outputs;
 }
 
+/** Any other request might create a lease. */
+function isConfirmedKvRead({ mounts }: SecretReader, { path, args }: SecretRequest): boolean {
+  return !args && mounts.cached(path)?.kvVersion !== undefined;
+}
+
 /** Resolves with undefined for an optional secret that does not exist. */
-type ReadSecret = (requested: RequestedSecret) => Promise<SecretAnswer | undefined>;
+type ReadSecret = (
+  requested: RequestedSecret,
+  upcoming?: Upcoming,
+) => Promise<SecretAnswer | undefined>;
 
 async function renderOutput(
   file: PlannedFile,
@@ -174,9 +190,10 @@ async function renderFile(
   { reader, environment }: OutputDeps,
 ): Promise<RenderedFile[]> {
   if (source.kind === 'template') {
-    const readAnswer = (request: SecretRequest) =>
-      read({ request, optional: false, inTemplate: true });
-    const readJson = async (request: SecretRequest) => (await readAnswer(request))?.json ?? {};
+    const readAnswer = (request: SecretRequest, upcoming?: Upcoming) =>
+      read({ request, optional: false, inTemplate: true }, upcoming);
+    const readJson = async (request: SecretRequest, upcoming: Upcoming) =>
+      (await readAnswer(request, upcoming))?.json ?? {};
     const name = sanitize(reference?.name ?? path);
     const warn = (request: SecretRequest, message: string) =>
       reader.warnOnce(request.path, `${name}: ${message}`, name);
