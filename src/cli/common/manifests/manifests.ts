@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { type Document, isMap } from 'yaml';
 import { fields, fieldsIn, text } from '../../../shared/base/json.ts';
 import { InputError } from './input-error.ts';
 import { type RenderedInput, recordOrigin } from './origins.ts';
@@ -6,7 +7,14 @@ import type { ManifestObject } from './shapes.ts';
 import { sizeProblem } from './size-limit.ts';
 import { editDocument } from './yaml/edit.ts';
 import { aliasLimit, DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
-import { type LineTree, lineFinder, lineTreeOf, type Step } from './yaml/lines.ts';
+import {
+  type LineTree,
+  lineFinder,
+  linesOnDemand,
+  lineTreeOf,
+  type Step,
+  startOf,
+} from './yaml/lines.ts';
 import { jsonAsYaml } from './yaml/write.ts';
 
 /** A YAML or JSON file. */
@@ -37,22 +45,21 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
     .replace(/\r\n?/g, '\n')
     .replace(/^\uFEFF/gm, '')
     .replace(/(?<=[^\n])$/, '\n');
-  const source =
-    jsonObjectsIn(written)
-      ?.map(({ yaml }) => `---\n${yaml}\n`)
-      .join('') ?? written;
+  const json = jsonObjectsIn(written);
+  const source = json?.map(({ yaml }) => `---\n${yaml}\n`).join('') ?? written;
   const limitOfFile = aliasLimit();
-  const documents = parseDocuments(source).map((document) => {
+  const parsed = parseDocuments(source);
+  const documents = parsed.map((document) => {
     const readValue = (limit = aliasLimit()) =>
       new DocumentValues(document, file, limit).toJson(document.contents);
     return { document, readValue, root: readValue(limitOfFile) };
   });
   const found = documents.flatMap(({ root }, index) => flattenLists(fields(root), [index]));
-  const lines = linesOnDemand(written, file);
-  for (const { object, steps } of found)
-    recordOrigin(object, input ? { input } : { file, lines, steps });
+  const jsonLines = json?.map(({ offset }) => offset).map(lineFinder(written));
+  const origin = input ? { input } : { file, lines: linesOf(parsed, source, jsonLines) };
+  for (const { object, steps } of found) recordOrigin(object, { ...origin, steps });
   const roots = documents.map(({ root }) => root);
-  recordOrigin(roots, input ? { input } : { file, lines });
+  recordOrigin(roots, origin);
   return {
     objects: found.map(({ object }) => object),
     documents: roots,
@@ -60,13 +67,15 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
       let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
       let copiedUpTo = 0;
       for (const { document, readValue, root } of documents) {
-        if (isDeepStrictEqual(root, readValue())) continue;
+        const before = readValue();
+        if (isDeepStrictEqual(root, before)) continue;
         // The edited text is parsed again, beside the original. Only a List can be large enough for that to matter.
         const tooLarge = sizeProblem(document.range[2] - document.range[0], 2);
         if (tooLarge !== undefined)
           throw new InputError(`cannot edit a document in ${file}: ${tooLarge}`);
         printed +=
-          source.slice(copiedUpTo, document.range[0]) + editDocument(source, document, root);
+          source.slice(copiedUpTo, document.range[0]) +
+          editDocument(source, document, before, root);
         copiedUpTo = document.range[2];
       }
       return (printed + source.slice(copiedUpTo)).replaceAll('\n', lineEnd);
@@ -74,26 +83,21 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
   };
 }
 
-/** Parses the file again when a line is needed, because the syntax trees of a whole repository would fill the memory. */
-function linesOnDemand(source: string, file: string): () => LineTree {
-  let tree: LineTree | undefined;
-  return () => {
-    if (tree) return tree;
-    const lineInFile = lineFinder(source);
-    const parts = jsonObjectsIn(source) ?? [{ yaml: source, offset: 0 }];
-    const documents = parts.flatMap(({ yaml, offset }) => {
-      const [linesBefore, lineInPart] = [lineInFile(offset) - 1, lineFinder(yaml)];
-      return parseDocuments(yaml).map((document) =>
-        lineTreeOf(
-          document,
-          new DocumentValues(document, file),
-          (at) => linesBefore + lineInPart(at),
-        ),
-      );
-    });
-    tree = { line: 1, children: new Map(documents.entries()) };
-    return tree;
-  };
+/** @param jsonLines the line of each object in a JSON file, whose lines are not those of `source` */
+function linesOf(
+  documents: readonly Document.Parsed[],
+  source: string,
+  jsonLines: readonly number[] | undefined,
+): LineTree {
+  const lineAt = lineFinder(source);
+  // In YAML 1.1, a directive also applies to the later documents, so those can't be parsed alone.
+  const hasDirectives = /^%TAG/m.test(source);
+  const trees = documents.map((document, index) => {
+    const line = jsonLines?.[index] ?? lineAt(startOf(document.contents));
+    if (hasDirectives || !isMap(document.contents)) return lineTreeOf(document, lineAt, line);
+    return linesOnDemand(source.slice(documents[index - 1]?.range[2], document.range[2]), line);
+  });
+  return { line: 1, children: new Map(trees.entries()) };
 }
 
 /**

@@ -31,7 +31,7 @@ export interface Origin {
 
 interface Recorded extends Pick<Origin, 'input' | 'file'> {
   /** The lines of the file's documents. */
-  readonly lines?: () => LineTree;
+  readonly lines?: LineTree;
   /** The path to the object, which begins with the index of its document. */
   readonly steps?: readonly Step[];
 }
@@ -47,7 +47,7 @@ export function inputOf(object: object | undefined): RenderedInput | undefined {
   return object && origins.get(object)?.input;
 }
 
-/** Undefined for a rendered object. Unlike `originOf`, this never parses the file. */
+/** Undefined for a rendered object. */
 export function fileOf(object: object): string | undefined {
   return origins.get(object)?.file;
 }
@@ -64,7 +64,7 @@ export function originOf(
 ): Origin {
   const { input, file, lines, steps = [] } = origins.get(object) ?? {};
   if (lines === undefined) return { input };
-  let tree = lines();
+  let tree = lines;
   for (const step of [...steps, ...field]) {
     const child = tree.children?.get(step);
     if (child === undefined) break;

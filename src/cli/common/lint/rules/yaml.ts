@@ -5,7 +5,7 @@ import { text } from '../../../../shared/base/json.ts';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import { ANNOTATION_PREFIX } from '../../../../shared/wire/annotations.ts';
 import type { Origin, Source } from '../../manifests/origins.ts';
-import { parseDocuments } from '../../manifests/yaml/kubectl-values.ts';
+import { eachDocument } from '../../manifests/yaml/kubectl-values.ts';
 import { lineFinder, startOf } from '../../manifests/yaml/lines.ts';
 import { titleOf } from '../../model/workloads.ts';
 import { type Finding, warning } from '../finding.ts';
@@ -29,7 +29,7 @@ export function lossesInYaml(
   const originAt: OriginAt = (node) =>
     input ? { input } : { file, line: isExcerpt ? undefined : lineAt(startOf(node)) };
   const losses: Loss[] = [];
-  for (const document of parseDocuments(source)) {
+  for (const document of eachDocument(source)) {
     visit(document, {
       Map(_, map, parents) {
         const findings = [

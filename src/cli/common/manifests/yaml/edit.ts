@@ -22,16 +22,57 @@ import { elements, type Fields, fields } from '../../../../shared/base/json.ts';
 import { DocumentValues, isMerge, parseDocuments } from './kubectl-values.ts';
 import { blockField, blockItem, blockText, flowText, hasEntries } from './write.ts';
 
-/** Returns the document's text (`range[0]` to `range[2]` of `source`), edited so that its value is `wanted`. */
-export function editDocument(source: string, document: Document.Parsed, wanted: unknown): string {
+/**
+ * Returns the document's text (`range[0]` to `range[2]` of `source`), edited so that its value is `wanted`.
+ * @param before the document's value
+ */
+export function editDocument(
+  source: string,
+  document: Document.Parsed,
+  before: unknown,
+  wanted: unknown,
+): string {
   const { contents: root, range } = document;
   const values = new DocumentValues(document, 'the input');
-  const edited = new Editor(source, values).edit(root, values.toJson(root), wanted);
-  const text = edited && splice(source, range[0], range[2], edited);
+  const textWith = (written: Written) => {
+    const edited = new Editor(source, values, written).edit(root, before, wanted);
+    return edited && splice(source, range[0], range[2], edited);
+  };
+  const newValues = new Set<unknown>();
+  const text = textWith((value) => {
+    newValues.add(value);
+    return value;
+  });
   // An edit can change a neighboring value, for example if a blank line ends up after a `|+` block scalar. So the
-  // result is checked, and if it is wrong, the whole document is written from scratch.
-  if (text !== undefined && hasValue(text, wanted)) return text;
+  // result is checked, and if it is wrong, the whole document is written from scratch. The new values are most of the
+  // text, but only their ends touch the user's text, so the check parses the same edit with shortened values.
+  const shortened = textWith(endsOf);
+  if (text && shortened && hasValue(shortened, withEndsOf(newValues, wanted))) return text;
   return `${document.directives.docStart ? '---\n' : ''}${blockText(wanted, '')}\n`;
+}
+
+/** Keeps the first and the last entry at each level, so that the value's text begins and ends with the same lines. */
+function endsOf(value: unknown): unknown {
+  if (!hasEntries(value)) return value;
+  const isEnd = (_: unknown, index: number, all: unknown[]) =>
+    index === 0 || index === all.length - 1;
+  return mapEntries(value, endsOf, isEnd);
+}
+
+/** Shortens the `parts` of the value. */
+function withEndsOf(parts: ReadonlySet<unknown>, value: unknown): unknown {
+  if (!hasEntries(value) || parts.has(value)) return endsOf(value);
+  return mapEntries(value, (inner) => withEndsOf(parts, inner));
+}
+
+function mapEntries(
+  collection: object,
+  change: (value: unknown) => unknown,
+  isKept: (entry: unknown, index: number, all: unknown[]) => boolean = () => true,
+): unknown {
+  if (Array.isArray(collection)) return collection.filter(isKept).map(change);
+  const kept = Object.entries(collection).filter(isKept);
+  return Object.fromEntries(kept.map(([key, value]) => [key, change(value)]));
 }
 
 function hasValue(text: string, wanted: unknown): boolean {
@@ -66,18 +107,23 @@ interface Entry {
 
 type Collection = YAMLMap | YAMLSeq;
 
+/** Returns what to write for a value that gets a new text. */
+type Written = (value: unknown) => unknown;
+
 class Editor {
   readonly #source: string;
   readonly #values: DocumentValues;
+  readonly #written: Written;
   /**
    * The nodes that were changed or removed. An alias of such a node must be replaced with its value. Anchors come
    * before their aliases, so one pass is enough.
    */
   readonly #changed = new Set<unknown>();
 
-  constructor(source: string, values: DocumentValues) {
+  constructor(source: string, values: DocumentValues, written: Written) {
     this.#source = source;
     this.#values = values;
+    this.#written = written;
   }
 
   /** Returns undefined if the node cannot be edited in place, and has to be written from scratch. */
@@ -131,7 +177,9 @@ class Editor {
       const item = node.items[entry.index];
       const edit = span && this.edit(isPair(item) ? item.value : item, entry.before, entry.wanted);
       if (edit === undefined) this.#markChanged(item);
-      const text = edit ? splice(source, span.start, span.end, edit) : newText(node, entry, indent);
+      const text = edit
+        ? splice(source, span.start, span.end, edit)
+        : newText(node, entry.key, this.#written(entry.wanted), indent);
       return (position > 0 ? gap : gap.replace(/^[\s,]*/, '')) + text;
     });
     return { start, end, text: texts.join('') };
@@ -158,6 +206,7 @@ class Editor {
 
   /** Whether the node contains an alias whose anchored node was changed or removed. */
   #hasStaleAlias(node: unknown): boolean {
+    if (!this.#values.hasAliases) return false;
     let isStale = false;
     visit(node as Node | null, {
       Alias: (_, alias) => {
@@ -189,7 +238,12 @@ function matchItems(before: readonly unknown[], wanted: readonly unknown[]): Ent
   });
 }
 
-function newText({ flow }: Collection, { key, wanted }: Entry, indent: string): string {
+function newText(
+  { flow }: Collection,
+  key: string | undefined,
+  wanted: unknown,
+  indent: string,
+): string {
   if (flow) return (key === undefined ? '' : `${flowText(key)}: `) + flowText(wanted);
   return key === undefined ? blockItem(wanted, indent) : blockField(key, wanted, indent);
 }

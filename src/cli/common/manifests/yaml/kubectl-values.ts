@@ -5,6 +5,7 @@
 
 import {
   type Alias,
+  Composer,
   CST,
   type Document,
   isAlias,
@@ -15,7 +16,7 @@ import {
   LineCounter,
   type Node,
   type Pair,
-  parseAllDocuments,
+  Parser,
   type Scalar,
   visit,
   type YAMLError,
@@ -27,18 +28,19 @@ import { InputError, StrictYamlError } from '../input-error.ts';
  * Parses only the structure, and leaves every scalar as a string. `DocumentValues` then gives the scalars their types.
  */
 export function parseDocuments(source: string): Document.Parsed[] {
+  return [...eachDocument(source)];
+}
+
+/** Like `parseDocuments`, but only the current document's syntax tree has to be in memory. */
+export function* eachDocument(source: string): Generator<Document.Parsed> {
   const options = { schema: 'failsafe', uniqueKeys: false, keepSourceTokens: true } as const;
+  const composer = new Composer({ ...options, merge: false, resolveKnownTags: false });
   const lineCounter = new LineCounter();
-  const documents = parseAllDocuments(source, {
-    ...options,
-    merge: false,
-    resolveKnownTags: false,
-    lineCounter,
-    // The library would read an error's line again for each of the errors in it. Only the first is reported.
-    prettyErrors: false,
-  });
-  for (const { errors } of documents) if (errors[0]) locate(errors[0], source, lineCounter);
-  return documents;
+  for (const document of composer.compose(new Parser(lineCounter.addNewLine).parse(source))) {
+    // Only the first error is reported.
+    if (document.errors[0]) locate(document.errors[0], source, lineCounter);
+    yield document;
+  }
 }
 
 /** Adds the position, and quotes the line. An error at the start of a line may be caused by the line before. */
@@ -93,6 +95,10 @@ export class DocumentValues {
         this.#targets.set(alias, target);
       },
     });
+  }
+
+  get hasAliases(): boolean {
+    return this.#targets.size > 0;
   }
 
   targetOf(alias: Alias): Node | undefined {

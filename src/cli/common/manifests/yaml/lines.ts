@@ -1,6 +1,6 @@
 /** Finds the line of each field in a document. The result is much smaller than the syntax tree, so it can be kept. */
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq } from 'yaml';
-import { type DocumentValues, isMerge } from './kubectl-values.ts';
+import { DocumentValues, isMerge, parseDocuments } from './kubectl-values.ts';
 
 /** A key of a mapping, or an index of a list. */
 export type Step = string | number;
@@ -10,7 +10,7 @@ export interface LineTree {
   readonly line: number;
   /** Where the text of a `|` block begins. In other styles, the lines of a value are not those of the file. */
   readonly blockLine?: number;
-  readonly children?: ReadonlyMap<Step, LineTree>;
+  readonly children?: ReadonlyMap<Step, LineTree> | undefined;
 }
 
 export type LineAt = (offset: number) => number;
@@ -32,12 +32,37 @@ export function startOf(node: unknown): number {
   return (isNode(node) ? node.range?.[0] : undefined) ?? 0;
 }
 
-/** Resolves aliases, merge keys and duplicate keys as `DocumentValues` does. */
+/**
+ * Parses a mapping's document again when the line of a field is needed. Most documents have no finding, and the trees of
+ * a whole repository would fill the memory.
+ * @param text a valid document that needs no directive of an earlier one
+ * @param line that of the mapping, in the file
+ */
+export function linesOnDemand(text: string, line: number): LineTree {
+  let tree: LineTree | undefined;
+  return {
+    line,
+    get children() {
+      const [document] = tree ? [] : parseDocuments(text);
+      if (document) tree = lineTreeOf(document, lineFinder(text), line);
+      return tree?.children;
+    },
+  };
+}
+
+/**
+ * Resolves aliases, merge keys and duplicate keys as `DocumentValues` does.
+ * @param lineInText finds a line in the text from which the document was parsed
+ * @param firstLine that of the document's value, in the file
+ */
 export function lineTreeOf(
   document: Document.Parsed,
-  values: DocumentValues,
-  lineAt: LineAt,
+  lineInText: LineAt,
+  firstLine: number,
 ): LineTree {
+  const values = new DocumentValues(document, 'the input');
+  const linesBefore = firstLine - lineInText(startOf(document.contents));
+  const lineAt: LineAt = (offset) => linesBefore + lineInText(offset);
   const aliased = new Map<unknown, LineTree>();
   const resolved = (node: unknown) => (isAlias(node) ? values.targetOf(node) : node);
   const mergedFields = (node: unknown) => {

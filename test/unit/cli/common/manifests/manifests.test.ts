@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { parse } from 'yaml';
+import { type TestContext, test } from 'node:test';
+import { Parser, parse } from 'yaml';
 import { parseManifest } from '../../../../../src/cli/common/manifests/manifests.ts';
+import { originOf } from '../../../../../src/cli/common/manifests/origins.ts';
 import { MAX_MANIFEST_BYTES } from '../../../../../src/cli/common/manifests/size-limit.ts';
 import type { KubeObject } from '../../../../support/chart/rendered-chart.ts';
 import { inject, policyWith } from '../../../../support/inject/inject.ts';
@@ -194,4 +195,45 @@ test('files with byte-order marks can be joined', () => {
   const file = `# Saved on Windows\n${POD}`;
   const { objects } = parseManifest(`${file}---\n\uFEFF${file}`, 'the input');
   assert.deepEqual(objects, [objectIn(POD), objectIn(POD)]);
+});
+
+/** Returns a function that lists the texts which have been parsed since this call. */
+function watchParser({ mock }: TestContext): () => string[] {
+  const { mock: parser } = mock.method(Parser.prototype, 'parse');
+  return () => parser.calls.map(({ arguments: [text] }) => text);
+}
+
+test("an object's line needs no second parse, and a field's line needs only its document", (t) => {
+  const second = '---\n# B\nkind: B\nspec:\n  a: 1\n';
+  const [, object = {}] = parseManifest(`kind: A\n${second}---\nkind: C\n`, 'a.yaml').objects;
+  const parsed = watchParser(t);
+  assert.equal(originOf(object).line, 4);
+  assert.deepEqual(parsed(), []);
+  assert.equal(originOf(object, ['spec']).line, 5);
+  assert.equal(originOf(object, ['spec', 'a']).line, 6);
+  assert.deepEqual(parsed(), [second]);
+});
+
+test("a field has a line if its document uses an earlier document's directive", () => {
+  const yaml = '%YAML 1.1\n%TAG !e! tag:example:\n---\nkind: A\n---\nkind: B\na: !e!text b\n';
+  const [, object = {}] = parseManifest(yaml, 'a.yaml').objects;
+  assert.equal(originOf(object, ['a']).line, 7);
+});
+
+test('the check of an edit parses only the ends of a new value', (t) => {
+  const parsed = watchParser(t);
+  const added = Array.from({ length: 100 }, (_, index) => index);
+  const text = changed('a: 1 # kept\n', (all) => Object.assign(all, { added }));
+  assert.deepEqual(parsed().slice(1), ['a: 1 # kept\nadded:\n  - 0\n  - 99\n']);
+  assert.match(text, /# kept/);
+  assert.deepEqual(objectIn(text), { a: 1, added });
+});
+
+test('an edit that adds a long value and would change a neighbor is still noticed', () => {
+  const added = [1, 2, 3, 4];
+  const text = changed('a: |+\n  x\nb: 1\n\nc: 2\n', (all) => {
+    Reflect.deleteProperty(all, 'b');
+    all.added = added;
+  });
+  assert.deepEqual(objectIn(text), { a: 'x\n', c: 2, added });
 });
