@@ -14,7 +14,6 @@ import { mapInPool } from './pool.ts';
 
 /** Vault returns a list in one piece, and by default gives up on a request after 90 s. */
 const LIMITS = { deadlineMs: 95_000, maxAnswerMiB: 256 };
-const CONCURRENCY = 8;
 const PROGRESS_EVERY_MS = 5_000;
 
 interface List {
@@ -24,7 +23,6 @@ interface List {
 }
 
 interface SessionOptions {
-  readonly concurrency?: number;
   /**
    * Whether each answer is checked against a standby that lags, at the cost of a write and up to twice the requests.
    * Without that, an answer reflects only this session's own changes.
@@ -40,7 +38,7 @@ export class AdminSession implements AsyncDisposable {
   #client: Promise<VaultClient & AsyncDisposable> | undefined;
 
   constructor(caller: Caller, progress: (line: string) => void, options: SessionOptions = {}) {
-    this.#options = { concurrency: CONCURRENCY, provesReads: true, ...options };
+    this.#options = { provesReads: true, ...options };
     this.server = caller.server;
     this.#caller = caller;
     this.#progress = progress;
@@ -99,7 +97,7 @@ export class AdminSession implements AsyncDisposable {
     activity: string,
     items: readonly T[],
     work: (item: T) => Promise<unknown>,
-    concurrency = this.#options.concurrency,
+    concurrency?: number,
   ): Promise<void> {
     const { clock } = this.#caller;
     let done = 0;

@@ -7,7 +7,6 @@ import type { Environment } from '../../../shared/base/user-text.ts';
 import type { SetupPlan } from '../access/plan.ts';
 import { AdminSession } from '../caller/admin-session.ts';
 import { logInAsCaller, type VaultDeps } from '../caller/login.ts';
-import { POOL_SIZE } from '../caller/pool.ts';
 import { findServer, sameAddress, TwoServersError } from '../caller/server.ts';
 import { linesOf } from './change.ts';
 import { Refusal } from './refusal.ts';
@@ -39,7 +38,7 @@ export async function connectAsAdministrator(
   });
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
   return {
-    session: new AdminSession(caller, progress, { concurrency: POOL_SIZE, provesReads: false }),
+    session: new AdminSession(caller, progress, { provesReads: false }),
     vaultCli: inUsersShell(
       installedCli(program, deps.variables),
       deps.variables,
