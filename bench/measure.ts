@@ -6,6 +6,9 @@ import type { Lab } from './rig/lab.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import type { Subject } from './subjects/subject.ts';
 
+/** If a scenario has more figures, the line after each run has only those with a target. */
+const MAX_SHOWN = 100;
+
 /** The programs that are compared, in the order of their turns; one of them may be missing. */
 export interface Subjects {
   readonly floor: Subject | undefined;
@@ -38,6 +41,7 @@ export async function measureScenario(
   runs: number,
 ): Promise<Line[]> {
   const { name, figures, runSeconds } = scenario;
+  const shown = figures.length > MAX_SHOWN ? figures.filter(({ target }) => target) : figures;
   await using trial = await step(`${name}: making ready`, name, () => scenario.prepare(lab));
   const values: Record<'floor' | 'ours', Values[]> = { floor: [], ours: [] };
   for (let run = 1; run <= runs; run += 1) {
@@ -45,7 +49,7 @@ export async function measureScenario(
       const short = `${name} ${run}/${runs} ${subject.name}`;
       const what = `${short} (about ${runSeconds} s)`;
       const result = await step(what, short, () => trial.measure(subject));
-      console.log(`  ${figures.map((figure) => figureText(figure, result)).join(' · ')}`);
+      console.log(`  ${shown.map((figure) => figureText(figure, result)).join(' · ')}`);
       return result;
     };
     if (floor !== undefined && !scenario.withoutFloor) values.floor.push(await measure(floor));

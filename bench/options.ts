@@ -28,12 +28,13 @@ A run on a clean commit also replaces its sections of ${FULL_REPORT} and ${SUMMA
 and the figures in ${README}. With --runs, --quick, --subject or --beside, it does not.
   --only NAME,...   only these scenarios (peers, recovery, real-secrets, rotation, burst1000, closed1000, idle,
                     mix2000, mix20000, mix75000, mix150000, shared-writer, external-secrets,
-                    admission, keep-alive, failover, failover-raft, init-cpu, grants, quota)
+                    admission, keep-alive, failover, failover-raft, init-cpu, grants, commands, quota)
   --runs N          runs of each scenario and program (default 3, or 1 of those that watch a steady state)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours
   --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
-                    (init-cpu, burst1000, quota, idle and the mixes). With --subject floor, only that version runs
+                    (init-cpu, commands, burst1000, quota, idle and the mixes).
+                    With --subject floor, only that version runs
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
   --out FILE        the file for the report (default ${LAST_RUN})
   --help            this text`;

@@ -12,6 +12,7 @@ export type Unit =
   | 'pods'
   | 'requests'
   | 'restarts'
+  | 'trips'
   | 'a second'
   | 'a minute'
   | 'times';

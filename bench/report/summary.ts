@@ -1,8 +1,9 @@
 import { besideExternalSecrets } from '../operator/summary.ts';
+import { commandLine } from './command-line.ts';
 import { commitOf, partsOf, processorOf, SEVERAL_RUNS, scenarioOf } from './document.ts';
 import { largeCluster } from './large-cluster.ts';
 import { manyPodsIn, ONE_POD, podCosts } from './pod-costs.ts';
-import { cell, markdown, mediansIn, type Rows } from './rows.ts';
+import { cell, hasRow, markdown, mediansIn, type Rows } from './rows.ts';
 
 /** A figure of the full report: what the summary calls it, its scenario, and its row there. */
 type Headline = readonly [text: string, scenario: string, row: string];
@@ -20,6 +21,12 @@ const SPEED: readonly Headline[] = [
     'admission',
     "a workload's pod: added time",
   ],
+];
+
+/** These are left out if their section is from a commit that didn't measure them. */
+const SPEED_IF_MEASURED: readonly Headline[] = [
+  ['Time that they add to a pod with a secret', 'admission', 'a pod with a secret: added time'],
+  ['CPU time that this costs the API server', 'admission', 'a pod with a secret: added CPU'],
 ];
 
 const FAILOVERS = [
@@ -45,7 +52,11 @@ export function summary(report: string): string {
   const origin = head.match(/^>.*/gm) ?? [];
   const measuredAt = (...scenarios: string[]) =>
     head.includes(SEVERAL_RUNS) && scenarios.length > 0 ? commitsOf(scenarios, sections) : '';
-  const speeds = SPEED.map(([text, scenario, row]) => [text, figure(scenario, row)]);
+  const measured = SPEED_IF_MEASURED.filter(([, name, row]) => hasRow(tables.get(name) ?? [], row));
+  const speeds = [...SPEED, ...measured].map(([text, scenario, row]) => [
+    text,
+    figure(scenario, row),
+  ]);
   const failovers = FAILOVERS.map(([text, row]) => [
     text,
     figure('failover', row),
@@ -72,7 +83,7 @@ Vault and the API server are real here, but the pods are simulated.
 
 ${markdown([['Figure', 'Measured'], ...speeds])}${measuredAt(...SPEED.map(([, scenario]) => scenario))}
 
-## A large cluster
+${commandLine(tables.get('commands'), measuredAt)}## A large cluster
 
 ${largeCluster(mixes)}${measuredAt(...mixes.map(([name]) => name))}
 

@@ -21,7 +21,7 @@ export function table(lines: readonly Line[], beside: string | undefined): strin
 /** Without targets, because some of them refer to the floor. */
 function tableOfVersions(lines: readonly Line[], other: string): string {
   const rows = lines.map(({ figure, floor, ours, ratio }) => [
-    figure.label,
+    [figure.label, figure.program ?? []].flat().join(': '),
     spreadText(ours, figure),
     spreadText(floor, figure),
     ratioText(ratio),
@@ -85,7 +85,7 @@ export function number(value: number): string {
 
 function spreadText(spread: Spread | undefined, { unit }: Figure): string {
   if (spread === undefined || Number.isNaN(spread.value)) return '–';
-  const noun = spread.value === 1 ? unit.replace(/^(pod|request|restart)s$/, '$1') : unit;
+  const noun = spread.value === 1 ? unit.replace(/^(pod|request|restart|trip)s$/, '$1') : unit;
   return `${number(spread.value)} ${noun}${rangeText(spread)}`;
 }
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { type KubeObject, renderedObjects } from '../../test/support/chart/rendered-chart.ts';
 import { type ControlPlane, startControlPlane } from '../../test/support/real/control-plane.ts';
 import type { Plane } from '../../test/support/real/plane.ts';
@@ -44,23 +45,32 @@ const SPEC = {
 };
 const METADATA = { name: 'app', annotations: { 'prometheus.io/scrape': 'true' } };
 const OWNER = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'app', uid: 'uid' };
+const ASKING = { 'pod.boostport.com/vault-env': 'KEY = secret/app#key' };
 /** The policy that makes kubectl print warnings skips a pod that has an owner. */
 const PODS = {
   owned: { metadata: { ...METADATA, ownerReferences: [OWNER] }, spec: SPEC },
   bare: { metadata: METADATA, spec: SPEC },
+  asking: {
+    metadata: {
+      ...METADATA,
+      annotations: { ...METADATA.annotations, ...ASKING },
+      ownerReferences: [OWNER],
+    },
+    spec: SPEC,
+  },
 };
 
-/** What the admission policies cost a pod that asks for nothing. */
+/** What the admission policies cost a pod, with and without secrets. */
 export const admission: Scenario = {
   name: 'admission',
-  title: 'Admission of a pod that asks for nothing',
+  title: 'Admission of a pod',
   method:
     'The pod has two containers, five volumes, one annotation and 30 environment variables, 6 of which use ' +
     '`secretKeyRef`. It is created in a dry run, alternately in two namespaces of one API server. All of the ' +
     'chart’s admission policies select the first namespace, and none selects the second. Each run takes the ' +
     `median of the differences in ${TURNS} such pairs. CPU time is that of the API server, and depends less on ` +
     'the machine’s load than elapsed time does. For a pod without an owner, the policies evaluate one more ' +
-    'condition.',
+    'condition. Only the pod with a secret gets the sidecar: it has an owner, and requests one environment variable.',
   figures: [
     { id: 'without-time', label: 'without the policies: request → answer', unit: 'ms' },
     { id: 'without-cpu', label: 'without the policies: CPU', unit: 'ms' },
@@ -68,9 +78,11 @@ export const admission: Scenario = {
     { id: 'owned-cpu', label: "a workload's pod: added CPU", unit: 'ms' },
     { id: 'bare-time', label: 'a pod without an owner: added time', unit: 'ms' },
     { id: 'bare-cpu', label: 'a pod without an owner: added CPU', unit: 'ms' },
+    { id: 'asking-time', label: 'a pod with a secret: added time', unit: 'ms' },
+    { id: 'asking-cpu', label: 'a pod with a secret: added CPU', unit: 'ms' },
   ],
   withoutFloor: true,
-  runSeconds: 10,
+  runSeconds: 15,
   async prepare() {
     const plane = await startControlPlane();
     const setUp = async () => {
@@ -101,11 +113,9 @@ async function installPolicies(
       spec: { ...spec, ...scope },
     });
   }
-  const annotations = { 'pod.boostport.com/vault-env': 'KEY = secret/app#key' };
-  const asking = { metadata: { name: 'app', annotations }, spec: SPEC };
   await until(
     'the policies are in effect',
-    async () => (await admit(plane, namespace, asking)).spec.initContainers,
+    async () => (await admit(plane, namespace, PODS.asking)).spec.initContainers,
   );
 }
 
@@ -117,8 +127,10 @@ async function measure(plane: ControlPlane): Promise<Values> {
   const costOf = async (namespace: string, pod: object) => {
     const { cpuMs } = usageOf(plane.apiServerPid);
     const startedAt = monotonicMs();
-    await admit(plane, namespace, pod);
-    return { time: monotonicMs() - startedAt, cpu: usageOf(plane.apiServerPid).cpuMs - cpuMs };
+    const { spec } = await admit(plane, namespace, pod);
+    const time = monotonicMs() - startedAt;
+    assert.equal('initContainers' in spec, namespace === WITH && pod === PODS.asking);
+    return { time, cpu: usageOf(plane.apiServerPid).cpuMs - cpuMs };
   };
   const values: Record<string, number> = {};
   for (const [kind, pod] of Object.entries(PODS)) {

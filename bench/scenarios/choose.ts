@@ -1,6 +1,7 @@
 import { type Options, UsageError } from '../options.ts';
 import { admission } from './admission.ts';
 import { burst, closedBurst } from './burst.ts';
+import { commands } from './commands.ts';
 import { externalSecrets } from './external-secrets.ts';
 import { failover } from './failover.ts';
 import { grants } from './grants.ts';
@@ -17,7 +18,7 @@ import type { Scenario } from './scenario.ts';
 import { sharedWriter } from './shared-writer.ts';
 
 /** These scenarios start the programs that they are given. The others use this checkout. */
-const OF_ANY_VERSION = /^(init-cpu|burst|quota|idle|mix)/;
+const OF_ANY_VERSION = /^(init-cpu|commands|burst|quota|idle|mix)/;
 
 type Choice = Pick<Options, 'only' | 'quick' | 'subject' | 'beside'>;
 
@@ -51,6 +52,7 @@ export function wholeScenarios(): Scenario[] {
     rotation,
     initCpu,
     grants,
+    commands,
     burst(1_000),
     closedBurst(1_000),
     quota,
@@ -74,6 +76,7 @@ function quickScenarios(): Scenario[] {
     externalSecrets({ namespaces: 2, secretsEach: 20, intervalSeconds: 30, intervals: 2 }),
     initCpu,
     grants,
+    commands,
     burst(1_000),
     closedBurst(1_000),
     idle({ runningPods: 500, idleSeconds: 5 }),

@@ -2,16 +2,15 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodePush } from '../../src/shared/wire/push.ts';
-import { type AppRole, appRoleOn } from '../../test/support/init/app-role.ts';
 import { post } from '../../test/support/init/post.ts';
 import { type OpenBao, startOpenBao } from '../../test/support/real/openbao.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { freePort } from '../../test/support/real/process/free-port.ts';
 import { kvOn } from '../../test/support/setup.ts';
 import { until, within } from '../../test/support/until.ts';
-import { jwtMountOn } from '../../test/support/vault/service-accounts.ts';
 import { median, ratiosByPair } from '../report/statistics.ts';
 import type { Lab } from '../rig/lab.ts';
+import { type PodLogin, podLoginOn } from '../rig/pod-login.ts';
 import { usageOf } from '../rig/process-usage.ts';
 import { type Program, startProgram } from '../rig/program.ts';
 import type { Subject } from '../subjects/subject.ts';
@@ -19,7 +18,6 @@ import type { Scenario } from './scenario.ts';
 
 const ADDRESS = '127.8.0.1';
 const PAIRS = 11;
-const ROLE = 'shop';
 const SECRET = 'secret/data/apps/shop/db';
 const FILE = 'password';
 const VALUE = 'swordfish';
@@ -27,9 +25,7 @@ const VALUE = 'swordfish';
 interface Stage {
   readonly lab: Lab;
   readonly vault: OpenBao;
-  readonly approle: AppRole;
-  /** Holds the token of the pod's service account. */
-  readonly tokenFile: string;
+  readonly login: PodLogin;
 }
 
 /** The pod's own share of its start, which the scenario `peers` can't tell from that of Kubernetes. */
@@ -79,44 +75,20 @@ export const initCpu: Scenario = {
 
 async function setUp(lab: Lab, vault: OpenBao): Promise<Stage> {
   await kvOn(vault);
-  const issuer = await jwtMountOn(vault);
-  const approle = await appRoleOn(vault, { roles: [ROLE] });
-  const paths = [SECRET, `auth/approle/role/${ROLE}/role-id`];
-  const policy = paths.map((path) => `path "${path}" { capabilities = ["read"] }`).join('\n');
-  await vault.request('POST', `sys/policies/acl/${ROLE}`, { policy });
-  await vault.request('POST', `auth/approle/role/${ROLE}`, { token_policies: ROLE });
-  await vault.request('POST', `auth/accounts/role/${ROLE}`, {
-    role_type: 'jwt',
-    bound_audiences: 'kubernetes-vault',
-    user_claim: 'sub',
-    token_policies: ROLE,
-  });
   await vault.request('POST', SECRET, { data: { password: VALUE } });
-  const tokenFile = join(lab.folder(), 'token');
-  writeFileSync(tokenFile, issuer.token({ namespace: ROLE }));
-  return { lab, vault, approle, tokenFile };
+  return { lab, vault, login: await podLoginOn(vault, lab.folder()) };
 }
 
-async function cpuOfSidecar(
-  { lab, vault, approle, tokenFile }: Stage,
-  subject: Subject,
-): Promise<number> {
+async function cpuOfSidecar({ lab, vault, login }: Stage, subject: Subject): Promise<number> {
   const [folder, port] = [lab.folder(), await freePort(ADDRESS)];
-  const body = encodePush(await approle.push(ROLE));
+  const body = encodePush(await login.push());
   const settings = {
     VAULT_ADDR: vault.addr,
     VAULT_CACERT: vault.caFile,
-    VAULT_ROLE_ID_LOGIN: ROLE,
-    VAULT_LOGIN_MOUNT: 'accounts',
-    VAULT_LOGIN_TOKEN_FILE: tokenFile,
+    ...login.variables,
     VAULT_SECRETS: `${FILE} = ${SECRET}#password`,
-    POD_NAMESPACE: ROLE,
-    POD_UID: 'bench',
     KEEP_RENEWING: 'true',
     STATE_PATH: lab.folder(),
-    SUBPATH_COPY: 'true',
-    WAIT_FOR_SECRETS: 'true',
-    LOG_LEVEL: 'info',
   };
   assert.ok(subject.startInit, `${subject.name} has no init container`);
   await using sidecar = subject.startInit({ address: ADDRESS, port, folder, settings });
@@ -125,17 +97,12 @@ async function cpuOfSidecar(
   return cpuMs;
 }
 
-async function cpuOfAgent({ lab, vault, tokenFile }: Stage): Promise<number> {
+async function cpuOfAgent({ lab, vault, login }: Stage): Promise<number> {
   const folder = lab.folder();
-  const method = {
-    type: 'kubernetes',
-    mount_path: 'auth/accounts',
-    config: { role: ROLE, token_path: tokenFile },
-  };
   const contents = `{{ with secret "${SECRET}" }}{{ .Data.data.password }}{{ end }}`;
   const config = {
     vault: { address: vault.addr, ca_cert: vault.caFile },
-    auto_auth: { method: [method] },
+    auto_auth: { method: [login.agentMethod] },
     template: [{ destination: join(folder, FILE), contents }],
   };
   const configFile = join(folder, 'agent.json');

@@ -23,6 +23,7 @@ export function ourSubject(checkout = join(import.meta.dirname, '../..')): Subje
   return {
     name: 'kubernetes-vault',
     role: 'ours',
+    dist: dirname(controller),
     hasKey: (name) => read('docs/configuration.schema.json').includes(`"${name}"`),
     startController: (environment) =>
       startController(controller, environment, heapVariables(environment, read('Dockerfile'))),

@@ -35,6 +35,8 @@ export interface InitEnvironment {
 export interface Subject {
   readonly name: string;
   readonly role: 'floor' | 'ours';
+  /** The folder with its built programs. The floor has none. */
+  readonly dist?: string;
   /** Whether its configuration has a key of this name. */
   hasKey?(name: string): boolean;
   startController(environment: ControllerEnvironment): Promise<Program>;
