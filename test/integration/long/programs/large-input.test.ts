@@ -72,9 +72,9 @@ test("the rules that fill a ConfigMap are parsed in less than a controller's def
   );
 });
 
-test('check reads 100 documents with 100,000 aliased texts each', () => {
+test('check refuses 100 documents with 100,000 aliased texts each', () => {
   assert.match(
     outcomeOf(['check', '-', '-n', 'shop'], aliasing('text', 100).repeat(100), 1024),
-    quoting('src/cli/check/format.ts', /^0 /, 'Nothing to check'),
+    quoting('src/cli/common/manifests/yaml/kubectl-values.ts', /^2 .*/s, 'has too many aliases'),
   );
 });
