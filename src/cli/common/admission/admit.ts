@@ -1,12 +1,11 @@
 /** Evaluates this version's own admission policies, as if the installation had every feature switched on. */
-import { readFileSync } from 'node:fs';
 import { text } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { parseManifest } from '../manifests/manifests.ts';
 import type { ContainerInputs } from '../model/pod-model.ts';
 import { annotationsOf, type Workload } from '../model/workloads.ts';
+import { ownPolicies } from './own-policies.ts';
 import {
   evaluatePolicy,
   type Policies,
@@ -15,20 +14,6 @@ import {
   policiesIn,
 } from './policy.ts';
 import { dropEmptyProbes, uninject } from './uninject.ts';
-
-/** The text of the two policies. tools/build.ts defines it in the bundle. */
-declare const POLICY_FILES: string | undefined;
-
-function policyFiles(): string {
-  if (typeof POLICY_FILES === 'string') return POLICY_FILES;
-  const folder = new URL(
-    '../../../../deploy/helm/kubernetes-vault/files/injection/',
-    import.meta.url,
-  );
-  return ['policy.yaml', 'warnings.yaml']
-    .map((name) => readFileSync(new URL(name, folder), 'utf8'))
-    .join('\n---\n');
-}
 
 let policies: Policies | undefined;
 
@@ -50,7 +35,7 @@ export interface Admission {
  */
 export function admit(workload: Workload, layout: string, env: Environment = {}): Admission {
   const { pod, namespace } = workload;
-  policies ??= policiesIn(parseManifest(policyFiles(), 'the policies').objects);
+  policies ??= policiesIn(ownPolicies());
   const wasInjected = uninject(pod, policies.additions) !== undefined;
   if (wasInjected) dropEmptyProbes(pod);
   const login = { mount: 'any', audience: 'any' };
