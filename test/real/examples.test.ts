@@ -14,6 +14,13 @@ const OWN_INIT_CONTAINER = ['native-sidecar.yaml', 'secrets-as-files.yaml', 'vau
 const REST_OF_CHART = ['Chart.yaml', 'values.yaml', 'templates/deployment.yaml'].map(
   (file) => `migration-hook/${file}`,
 );
+/** The guide links to these, and e2e/long/recipes/files.ts runs them. */
+const LINKED = [
+  'spring-boot.yaml',
+  'one-file.yaml',
+  'all-fields.yaml',
+  ...['kustomization', 'deployment', 'feed'].map((name) => `generated-configmap/${name}.yaml`),
+];
 
 const read = (path: string): string => readFileSync(new URL(path, EXAMPLES), 'utf8');
 const links = linksOf(read('README.md'));
@@ -30,7 +37,7 @@ test('the guides show the files as they are', () => {
       .map(read)
       .join('\n'),
   );
-  const exclude = [...OWN_INIT_CONTAINER, ...REST_OF_CHART];
+  const exclude = [...OWN_INIT_CONTAINER, ...REST_OF_CHART, ...LINKED];
   for (const file of globSync('**/*.{yaml,sql}', { cwd: EXAMPLES })) {
     if (!exclude.includes(file))
       assert.equal(shown.get(file)?.replace(/.*\n/, ''), read(file), file);

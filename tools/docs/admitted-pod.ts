@@ -1,9 +1,8 @@
-/** Generates the example of docs/reference/admission-policy.md, by running the policy on a pod. */
+/** Generates the example of deploy/policies/admitted-pod.md, by running the policy on a pod. */
 import { Document, isMap, isPair, isScalar, isSeq, parse, visit } from 'yaml';
 import { applyPatch, evaluatePolicy, policiesIn } from '../../src/cli/common/admission/policy.ts';
 import type { Fields } from '../../src/shared/base/json.ts';
 import { policyFrom } from '../policies/assemble.ts';
-import { listedChanges } from '../policies/listed-changes.ts';
 import { replacePart } from './replace-part.ts';
 
 const EXAMPLE = `
@@ -35,7 +34,7 @@ const SETTINGS = {
   definesEmptyDefaults: 'true',
 };
 
-/** Comments for the added lines that the page's table leaves unexplained, by a text in the line. */
+/** Comments for the added lines that the policy's list of changes leaves unexplained, by a text in the line. */
 const EXPLANATIONS: readonly (readonly [string, string])[] = [
   ['fileKeyRef', 'The kubelet reads the value from a file that the init container has written.'],
   ['{ name: DB_PASSWORD }', 'A default, because the kubelet would skip an empty value.'],
@@ -47,15 +46,12 @@ const EXPLANATIONS: readonly (readonly [string, string])[] = [
   ['runAsUser', "The app's user, because only the owner can read a file with the mode 0400."],
 ];
 
-/** The page, with the example and the policy's list of changes. */
+/** The page, with the example. */
 export function withAdmittedPod(page: string): string {
   const policy = policyFrom('own-annotations.yaml');
   const before: Fields = parse(EXAMPLE);
-  const rows = listedChanges(policy).map(({ path, text }) => `| \`${path}\` | ${text} |`);
-  const table = ['| Field | What the policy writes |', '|---|---|', ...rows].join('\n');
   const diff = explainedDiff(linesOf(before), linesOf(admit(before, policy)));
-  const withTable = replacePart(page, 'changes', table);
-  return replacePart(withTable, 'example', ['```diff', ...diff, '```'].join('\n'));
+  return replacePart(page, 'example', ['```diff', ...diff, '```'].join('\n'));
 }
 
 function admit(pod: Fields, policyText: string): Fields {

@@ -81,7 +81,7 @@ export const GENERATORS: readonly Generator[] = [
     files: 'docs/how-to/{install-cli,check-in-ci}.md',
     rewrite: (text) => withDownloadVersion(text, version()),
   },
-  { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },
+  { files: 'deploy/policies/admitted-pod.md', rewrite: withAdmittedPod },
   {
     files: '{README.md,docs/*/*.md,deploy/**/*.{yaml,md}}',
     rewrite: (text) => withImageTags(text, version()),

@@ -380,7 +380,7 @@ describe('Argo CD', {
       assert.equal((await refresh(name)).status.sync.status, 'OutOfSync');
       assert.match((await sync(name)).message, /pod updates may not change fields/);
 
-      await patch(name, shownIn(guide('reference/from-vault', 'A bare Pod under Argo CD')));
+      await patch(name, shownIn(guide('how-to/charts', 'A bare Pod under Argo CD')));
       assert.equal((await refresh(name)).status.sync.status, 'Synced');
       await syncs(name);
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import { definitionOf, OPERATOR_KINDS } from '../../../test/support/chart/chart-cluster.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
@@ -21,11 +21,9 @@ import {
   existingVault,
   guide,
   IDLE_APP,
-  inApp,
   installBySetup,
   readyPod,
   SHOP,
-  shownIn,
   UPGRADE,
   uninstall,
   warningOf,
@@ -86,17 +84,6 @@ describe('the installation by apply', { skip: !isOwnCluster() && 'runs Vault on 
     assert.equal((await environmentOf(await onlyPod())).DB_PASSWORD, 'example');
     await reader.typed(helmTest);
     await kubectl('delete', SHOP, 'deployment/missed');
-  });
-
-  test('the first app gets more variables and a file, as the guide to the annotations says', async () => {
-    const annotated = guide('reference/annotations', 'Annotate the pod template');
-    const web = shownIn(FIRST_APP);
-    Object.assign(web.spec.template.metadata, shownIn(annotated).spec.template.metadata);
-    reader.writes('web.yaml', stringify(web));
-    await reader.types(annotated);
-    const file = "fs.readFileSync('/var/run/secrets/boostport.com/mail-password', 'utf8')";
-    const seen = await inApp(await readyPod(), `[process.env.MAIL_USER, ${file}]`);
-    assert.deepEqual(seen, ['shop', 'example']);
   });
 
   test('a StatefulSet with its namespace’s role and a DaemonSet with an existing one roll out a new value', async () => {

@@ -45,7 +45,7 @@ const FROM_VAULT: Naming = {
   keyRef: (reference) => ({ ...reference, name: FROM_VAULT.secret(reference.name) }),
 };
 
-// Below are the differences that remain. Each is a row in docs/reference/from-vault.md. Apart from them, the owner and the
+// Below are the differences that remain. Apart from them, the owner and the
 // mode of a file differ, so they are compared by their effect, and no variable names a value that the kubelet can't read
 // from a file.
 

@@ -85,7 +85,7 @@ const TABLE = {
     name: 'vault-as-secret',
     topic: 'secrets',
     value: 'Lines of `SECRET/ = PATH`',
-    effect: 'Defines [a virtual Secret](from-vault.md#any-name-and-any-path) for this pod',
+    effect: 'Defines [a virtual Secret](../how-to/charts.md#any-name-and-any-path) for this pod',
     asksFor: 'references',
   },
   folder: {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { checkSecrets } from '../../../src/pod/secrets/plan/check.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
+import { blocksIn } from '../../support/docs/markdown.ts';
 import { envOf, injected, policyWith, prepareInitContainer } from '../../support/inject/inject.ts';
 import { LOGINS } from '../../support/inject/pods.ts';
 import { variablesFromFiles } from '../../support/kubelet/app-variables.ts';
@@ -13,19 +13,25 @@ import { aPod } from '../../support/secrets/started-pod.ts';
 
 const read = (name: string) =>
   readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8');
-const page = read('how-to/charts') + read('reference/from-vault');
+const page = read('how-to/charts');
 const operators = read('how-to/from-external-secrets');
 
 const AS_SECRET = 'pod.boostport.com/vault-as-secret';
 const policy = policyWith({ ...LOGINS, fromVault: 'secret/apps/{namespace}' });
 const folder = new ScratchFolder('from-vault-guide');
 
-/** Parses the YAML blocks of a section, including those that are indented in a list. */
-function examplesIn(text: string, heading: string): KubeObject[] {
-  const unindented = sectionOf(text, heading).replace(/^ {3}```yaml\n.*?^ {3}```$/gms, (block) =>
-    block.replace(/^ {3}/gm, ''),
-  );
-  return blocksIn(unindented, 'yaml').map((block) => parse(block));
+/** Parses the YAML block of the guide that begins with this text. */
+function shown(start: string): KubeObject {
+  return parse(blocksIn(page, 'yaml').find((block) => block.startsWith(start)) ?? '');
+}
+
+/** A pod template whose container has these variables from keys of the Secret `orders-db`. */
+function usingOrdersDb(annotations: object, keys: Record<string, string>): KubeObject {
+  const env = Object.entries(keys).map(([name, key]) => ({
+    name,
+    valueFrom: { secretKeyRef: { name: 'orders-db', key } },
+  }));
+  return { metadata: { annotations }, spec: { containers: [{ name: 'web', env }] } };
 }
 
 /** Applies the admission policy to a pod template in the namespace `shop`. Fails if the policy warns of anything. */
@@ -57,32 +63,46 @@ async function check(template: KubeObject): Promise<string> {
   return text;
 }
 
-const [values, web] = ['db-values.yaml', 'web.yaml'].map((file) =>
-  parse(blocksIn(page, 'yaml').find((block) => block.startsWith(`# ${file}\n`)) ?? ''),
-);
+const values = shown('# db-values.yaml');
+const { env } = shown('env:');
 
 test('S47 the app of the guide gets the key that it names, and no other', async () => {
   assert.match(page, /^vault kv put secret\/apps\/shop\/db password=/m);
-  assert.deepEqual(await serve(web.spec.template), { DB_PASSWORD: 'for-app' });
+  const web = { metadata: {}, spec: { containers: [{ name: 'web', env }] } };
+  assert.deepEqual(await serve(web), { DB_PASSWORD: 'for-app' });
 });
 
 test('the values of the chart name the same Secret', () => {
-  const { secretKeyRef } = web.spec.template.spec.containers[0].env[0].valueFrom;
+  const { secretKeyRef } = env[0].valueFrom;
   assert.equal(values.auth.existingSecret, secretKeyRef.name);
 });
 
 test('S47 the examples with vault-as-secret get their variables', async () => {
-  assert.deepEqual(await serve(examplesIn(page, 'Database credentials')[0]), {
+  const { podAnnotations } = shown('podAnnotations:');
+  const keys = { DB_USER: 'username', DB_PASSWORD: 'password' };
+  assert.deepEqual(await serve(usingOrdersDb(podAnnotations, keys)), {
     DB_USER: 'user-1',
     DB_PASSWORD: 'password-of-user-1',
   });
-  assert.deepEqual(await serve(examplesIn(page, 'Templates')[0]), {
+  const url =
+    'orders-db/url = {{ with secret "database/creds/shop.orders" }}postgresql://{{ .Data.username }}:{{ .Data.password | urlquery }}@db-postgresql/shop{{ end }}';
+  const withTemplate = { ...podAnnotations, [AS_SECRET]: url };
+  assert.deepEqual(await serve(usingOrdersDb(withTemplate, { DATABASE_URL: 'url' })), {
     DATABASE_URL: 'postgresql://user-1:password-of-user-1@db-postgresql/shop',
   });
 });
 
-test('the certificate of the guide needs the right that the guide names, and no other', async () => {
-  const text = await check(examplesIn(page, 'Certificates')[0]);
+test('a certificate in a virtual Secret requires the permission to issue it, and no other', async () => {
+  const lines = ['tls.crt = PATH#full_chain', 'tls.key = PATH#private_key'].map(
+    (line) => `web-tls/${line.replace('PATH', 'pki/issue/shop.web')} common_name=web.shop.svc`,
+  );
+  const text = await check({
+    metadata: { annotations: { [AS_SECRET]: lines.join('\n') } },
+    spec: {
+      containers: [{ name: 'web', volumeMounts: [{ name: 'tls', mountPath: '/etc/tls' }] }],
+      volumes: [{ name: 'tls', secret: { secretName: 'web-tls' } }],
+    },
+  });
   assert.deepEqual(text.match(/path ".*/g), [
     'path "pki/issue/shop.web" { capabilities = ["update"] }',
   ]);

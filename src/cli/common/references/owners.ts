@@ -10,7 +10,7 @@ const IMAGE_USER = 65_532;
 const DEFAULT_MODE = 0o644;
 /** sshd checks the owner of these files whatever their mode is. */
 const SSH_PATH = /(?:^|\/)(?:\.ssh(?:\/|$)|authorized_keys)/;
-const GUIDE = 'docs/reference/from-vault.md#owners-and-modes';
+const GUIDE = 'docs/how-to/charts.md#owners-and-modes';
 
 interface Reader {
   readonly name: string;

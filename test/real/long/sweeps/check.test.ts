@@ -259,7 +259,20 @@ test('manifests on standard input are checked without Helm, and an empty input f
     return `${status} ${stdout}${stderr}`;
   };
   const guide = readFileSync('docs/how-to/charts.md', 'utf8');
-  const app = blocksIn(guide, 'yaml').find((block) => block.startsWith('# web.yaml')) ?? '';
+  const env = blocksIn(guide, 'yaml').find((block) => block.startsWith('env:')) ?? '';
+  const app = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web, namespace: shop }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: web:1.0.0
+${env.replace(/^(?=.)/gm, ' '.repeat(10))}`;
   assert.match(
     piped(app),
     quoting(

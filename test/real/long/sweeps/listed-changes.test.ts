@@ -1,4 +1,4 @@
-/** Holds the main policy to the list of changes in its header, which docs/reference/admission-policy.md repeats. */
+/** Holds the main policy to the list of changes in its header, which docs/reference/admission-policy.md summarizes. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { seededRandom } from '../../../support/seeded-random.ts';
 import { admissionOn, inNamespace } from '../../injection/admission.ts';
 
 const policy = readFileSync(join(CHART, 'files/injection/policy.yaml'), 'utf8');
-const LISTED = listedChanges(policy).map(({ path }) => path);
+const LISTED = listedChanges(policy);
 
 /** Not the work of this policy: the API server's defaults and its token, and the note of the policy for warnings. */
 const BY_OTHERS = [
