@@ -12,7 +12,7 @@ import { until } from '../support/until.ts';
 
 const PAGE = readFileSync(new URL('../../docs/how-to/database.md', import.meta.url), 'utf8');
 const REFERENCE = readFileSync(
-  new URL('../../docs/reference/revocation.md', import.meta.url),
+  new URL('../../docs/how-to/leaked-secret.md', import.meta.url),
   'utf8',
 );
 

@@ -107,7 +107,7 @@ describe('variables on a kubelet of 1.34, under a newer API server', () => {
   });
 
   test('none of this is taken for a theft', async () => {
-    assert.doesNotMatch(await kubectl('get', 'events', SHOP), /how-to\/interception\.md/);
+    assert.doesNotMatch(await kubectl('get', 'events', SHOP), /#investigate-an-interception/);
   });
 });
 

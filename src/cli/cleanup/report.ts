@@ -84,5 +84,5 @@ export function keptRolesAdvice(kept: readonly Owned[], granted: readonly string
 }
 
 export function removedGrantsAdvice(namespaces: readonly string[]): string {
-  return `the access file may still have a grant for these namespaces: ${namespaces.join(', ')}. Remove the grant unless the namespace will have pods again. In either case, run ${APPLY_COMMAND}. For Terraform, see docs/how-to/remove-role.md#create-the-role-again`;
+  return `the access file may still have a grant for these namespaces: ${namespaces.join(', ')}. Remove the grant unless the namespace will have pods again. In either case, run ${APPLY_COMMAND}. For Terraform, see docs/how-to/leaked-secret.md#create-the-role-again`;
 }

@@ -224,7 +224,7 @@ for (const [what, [fault, finding]] of Object.entries(FAULTS)) {
 
 function follow(heading: string): Promise<string> {
   const page = readFileSync(
-    new URL('../../../docs/how-to/remove-role.md', import.meta.url),
+    new URL('../../../docs/how-to/leaked-secret.md', import.meta.url),
     'utf8',
   );
   return administrator.types(commandsIn(sectionOf(page, heading)));
@@ -271,7 +271,8 @@ test('the doctor finds the policy of 1.0.0-alpha.5, and the guide leads from the
     await follow('List the roles'),
     /^shop: secret_id_num_uses +0\nshop: secret_id_ttl +0s\n$/,
   );
-  await follow('Remove a role');
+  await follow('Delete the role');
+  await follow("Revoke a namespace's tokens");
 
   await using _again = await created('shop', {});
   const { data } = await vault.request<{ data: { role_id: string } }>(

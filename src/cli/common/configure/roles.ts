@@ -105,7 +105,7 @@ function newSetting(
   if (name.startsWith('secret_id_')) {
     throw new Refusal(
       `${path} has no limit in ${name}, and a grant would reach all its secret_ids.`,
-      'Remove the role as docs/how-to/remove-role.md says. The next run creates it again.',
+      'Remove the role as docs/how-to/leaked-secret.md#remove-a-role says. The next run creates it again.',
     );
   }
   const conflict = `${path} has ${name} ${JSON.stringify(has)}, and kubernetes-vault needs ${JSON.stringify(wanted)}.`;

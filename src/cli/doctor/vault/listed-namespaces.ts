@@ -63,7 +63,7 @@ export function checkRolesAreListed(
   return [
     it.warning(
       `auth/${roles.mount} has roles of namespaces that are not listed, and their tokens still read their folders: ${firstOf(unlisted.map((role) => sanitize(role)))}`,
-      advise`add the namespace to namespaces in access.yaml and ${setUpAgain(roles, { needsFile: true })}, or delete each role and revoke its tokens: docs/how-to/remove-role.md#remove-a-role`,
+      advise`add the namespace to namespaces in access.yaml and ${setUpAgain(roles, { needsFile: true })}, or delete each role and revoke its tokens: docs/how-to/leaked-secret.md#remove-a-role`,
     ),
   ];
 }

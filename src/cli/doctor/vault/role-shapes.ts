@@ -28,7 +28,7 @@ export interface RolesToExamine {
 
 /** Someone with the controllers' token can create any number of roles, and each one takes four requests. */
 const TIME_LIMIT_MS = 20_000;
-const GUIDE = 'docs/how-to/remove-role.md';
+const GUIDE = 'docs/how-to/leaked-secret.md#remove-a-role';
 
 const it = about('namespace-roles.shape');
 

@@ -231,7 +231,7 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[]): Check {
   const listed = namespaces.map((namespace) => namespace.replaceAll('*', '[^.]*'));
   const pattern = quoted(`^(${listed.join('|')})([.]|$)`);
   const unlisted = `[for role in nonsensitive(self.names) : role if !can(regex(${pattern}, role))]`;
-  const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/how-to/remove-role.md).`;
+  const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/how-to/leaked-secret.md#remove-a-role).`;
   return listPath(
     terraformName(plan, 'roles'),
     {

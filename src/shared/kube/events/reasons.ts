@@ -19,79 +19,72 @@ const TABLE = {
   VaultSecretDelivered: {
     type: 'Normal',
     object: 'pod',
-    meaning: 'The controller has pushed the credential to the init container',
+    meaning: "The controller has pushed the pod's credential",
     isAboutDelivery: true,
   },
   VaultSecretFailed: {
     type: 'Warning',
     object: 'pod',
     meaning:
-      "The pod [can't get its credential or its secrets](../how-to/troubleshooting.md#fix-a-pod-that-is-stuck-in-init), or someone may have intercepted the credential",
+      "The pod [can't get its secrets](../how-to/troubleshooting.md#fix-a-pod-that-is-stuck-in-init), or its credential may have been intercepted",
     isAboutDelivery: true,
   },
   VaultAnnotationIgnored: {
     type: 'Warning',
     object: 'pod',
-    meaning:
-      "Part of the pod's manifest [has no effect](annotations.md#warnings). The pod starts anyway, unless it is a Windows pod",
+    meaning: 'Part of the manifest [has no effect](annotations.md#warnings)',
   },
   VaultPodReplaced: {
     type: 'Normal',
     object: 'workload',
-    meaning:
-      'The leader has [deleted a pod](healing.md) for one of four reasons: the admission policy had missed the pod, it was stuck with an earlier init image or Vault address, its lease or certificate was about to expire, or it had failed with a secret that has since been corrected',
+    meaning: 'The leader has [deleted a pod](healing.md) to replace it',
   },
   VaultPodNotReplaced: {
     type: 'Warning',
     object: 'workload',
-    meaning: "The leader has deleted a pod, and the workload hasn't created a replacement",
+    meaning: "The workload hasn't replaced the deleted pod",
   },
   VaultSecretStale: {
     type: 'Warning',
     object: 'pod',
     meaning:
-      "A secret of a running pod is [stale](../how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret). If a writer of real Secrets is missing, the Event is recorded on the writer's Deployment. A real Secret whose writer is in another namespace [gets its own Event](status.md#secrets-in-other-namespaces)",
+      "A secret is [stale](../how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret). The Event can also be on a real Secret, or on its writer's Deployment",
   },
   VaultSecretCurrent: {
     type: 'Normal',
     object: 'pod',
-    meaning:
-      'A problem that `VaultSecretStale` reported is resolved: the pod no longer has stale secrets, the real Secret is up to date, or the missing writer is ready again',
+    meaning: 'The stale secret is up to date again',
   },
   VaultRolloutStarted: {
     type: 'Normal',
     object: 'workload',
-    meaning:
-      'A secret has changed, or a certificate or lease is due for rotation. The message identifies which one',
+    meaning: 'A secret has changed, or is due for rotation',
   },
   VaultRolloutComplete: {
     type: 'Normal',
     object: 'workload',
-    meaning: 'All pods have been replaced and are ready. The Event appears once per rollout',
+    meaning: 'All pods have been replaced and are ready',
   },
   VaultRolloutStuck: {
     type: 'Warning',
     object: 'workload',
     meaning:
-      'A new pod [keeps crashing](../how-to/wrong-value.md), or no new pod has been created or become ready for 10 minutes',
+      'A new pod [keeps crashing](../how-to/wrong-value.md), or there has been no progress for 10 minutes',
   },
   VaultRolloutBlocked: {
     type: 'Warning',
     object: 'workload',
-    meaning:
-      'The pods have an old version of a secret, and either no rollout can start or the new version is held back',
+    meaning: 'No rollout can start, or the new version is held back',
   },
   VaultVersionKept: {
     type: 'Normal',
     object: 'workload',
-    meaning:
-      'The workload was rolled back to an earlier revision, but its pods keep a newer version of a secret that is known to work',
+    meaning: 'After a rollback, the pods keep a newer version that works',
   },
   VaultVersionLost: {
     type: 'Warning',
     object: 'workload',
-    meaning:
-      'A version that pods still use no longer exists in Vault, and no rollout is replacing those pods. If a path [specifies that version](rollouts.md#named-versions), new pods cannot start',
+    meaning: 'A version that pods use no longer exists in Vault',
   },
   VaultDeletionScheduled: {
     type: 'Warning',
@@ -106,20 +99,18 @@ const TABLE = {
   VaultSecretNotFollowed: {
     type: 'Warning',
     object: 'workload',
-    meaning:
-      "No rollout would start if one of the workload's secrets changed, or if one of its leases were revoked",
+    meaning: 'A change or revocation would start no rollout',
   },
   VaultVersionsNotRecorded: {
     type: 'Warning',
     object: 'workload',
-    meaning:
-      "The leader can't write the namespace's record, so every new pod reads the latest versions",
+    meaning: "The leader can't record versions, so new pods read the latest ones",
   },
   VaultLeaderReplaced: {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'The controller in this pod was the leader but [became unfit to lead](../explanation/elections.md#when-a-leader-steps-down), so another controller has taken over',
+      'This controller was [unfit to lead](../explanation/elections.md#when-a-leader-steps-down), and another has taken over',
   },
 } satisfies Record<`Vault${string}`, EventDescription>;
 

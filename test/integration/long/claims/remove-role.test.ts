@@ -1,4 +1,4 @@
-/** Types remove-role.md for a namespace with a grant. */
+/** Types the steps that remove a role, for a namespace with a grant. */
 import assert from 'node:assert/strict';
 import { chmodSync, readFileSync, renameSync } from 'node:fs';
 import { test } from 'node:test';
@@ -10,7 +10,7 @@ import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const PAGE = readFileSync(
-  new URL('../../../../docs/how-to/remove-role.md', import.meta.url),
+  new URL('../../../../docs/how-to/leaked-secret.md', import.meta.url),
   'utf8',
 );
 
@@ -33,7 +33,8 @@ test('a removed role returns with its grant, even if the controllers have create
   const old = await logIn(vault, 'shop');
   const { entities } = await contentsOf(vault);
 
-  await follow('Remove a role');
+  await follow('Delete the role');
+  await follow("Revoke a namespace's tokens");
   assert.deepEqual((await contentsOf(vault)).entities, entities);
   await assert.rejects(read(await logIn(vault, 'shop')), { status: 403 });
   await follow('Create the role again');

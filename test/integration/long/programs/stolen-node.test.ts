@@ -1,6 +1,6 @@
-/** The manual's commands for a stolen node, in a Vault that the real script has set up for two clusters. */
+/** The manual's commands for a stolen node or a leaked credential, in a Vault that the real script has set up for two clusters. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
@@ -17,9 +17,10 @@ interface Answer {
   readonly lease_id: string;
 }
 
-const PAGES = ['how-to/stolen-node.md', 'reference/revocation.md']
-  .map((page) => readFileSync(join(import.meta.dirname, '../../../../docs', page), 'utf8'))
-  .join('\n');
+const PAGE = readFileSync(
+  join(import.meta.dirname, '../../../../docs/how-to/leaked-secret.md'),
+  'utf8',
+);
 const PODS = ['prod/shop', 'prod/shop.ledger', 'prod/shop-eu', 'prod/myshop', 'staging/shop'];
 
 const vault = await shared(startOpenBao());
@@ -39,9 +40,12 @@ await administrator.types(`vault secrets enable pki
   echo 'path "pki/issue/*" { capabilities = ["update"] }' | vault policy write issue -`);
 
 function follow(heading: string): Promise<string> {
-  const commands = commandsIn(sectionOf(PAGES, heading));
+  const commands = commandsIn(sectionOf(PAGE, heading));
   return administrator.types(commands.replace('database/creds/', 'pki/issue/'));
 }
+
+const isRevoked = (token: string) =>
+  isRefused(vault.requestAs(token, 'GET', 'auth/token/lookup-self'), 403);
 
 /** Logs in as a pod, and takes a lease at a path that is named after its role. */
 async function startPod(name: string): Promise<{ token: string; lease: string }> {
@@ -62,9 +66,12 @@ async function startPod(name: string): Promise<{ token: string; lease: string }>
   return { token: auth.client_token, lease: issued.lease_id };
 }
 
-async function startController(cluster: string): Promise<string> {
+function controllersJwt(): string {
   const account = { namespace: 'kubernetes-vault', name: 'kubernetes-vault' };
-  const jwt = issuer.token({ ...account, audience: 'kubernetes-vault-controllers' });
+  return issuer.token({ ...account, audience: 'kubernetes-vault-controllers' });
+}
+
+async function startController(cluster: string, jwt = controllersJwt()): Promise<string> {
   const path = `auth/${cluster}-accounts/login`;
   return (await client.request<Answer>('POST', path, { role: 'controllers', jwt })).auth
     .client_token;
@@ -74,9 +81,7 @@ async function startController(cluster: string): Promise<string> {
 async function startAll(): Promise<() => Promise<string[]>> {
   const isGone = new Map<string, () => Promise<boolean>>();
   const addToken = (name: string, token: string) =>
-    isGone.set(`token ${name}`, () =>
-      isRefused(vault.requestAs(token, 'GET', 'auth/token/lookup-self'), 403),
-    );
+    isGone.set(`token ${name}`, () => isRevoked(token));
   for (const name of PODS) {
     const { token, lease: lease_id } = await startPod(name);
     addToken(name, token);
@@ -100,7 +105,7 @@ const withLeases = (pods: readonly string[]) =>
 for (const [heading, expected] of Object.entries({
   "Revoke a namespace's tokens": withLeases(['prod/shop', 'prod/shop.ledger']),
   "Revoke all pods' tokens": withLeases(PODS.filter((name) => name.startsWith('prod/'))),
-  "Revoke the controllers' tokens": ['token prod/controller'],
+  'If the controllers use their service account': ['token prod/controller'],
   'Revoke only leases': ['lease prod/shop', 'lease staging/shop'],
 })) {
   test(`"${heading}" ends what the page says, and nothing else`, async () => {
@@ -111,3 +116,64 @@ for (const [heading, expected] of Object.entries({
     assert.deepEqual(await gone(), expected);
   });
 }
+
+test('a service account token outlasts the revocation, which is why the page repeats it', async () => {
+  const jwt = controllersJwt();
+  const first = await startController('prod', jwt);
+  await follow('If the controllers use their service account');
+  assert.ok(await isRevoked(first));
+  assert.ok(!(await isRevoked(await startController('prod', jwt))));
+});
+
+/** Follows a section that replaces a Secret, and returns its new value. There is no cluster, so kubectl is a stand-in. */
+async function storedBy(heading: string, secret: string, key: string): Promise<string> {
+  const standIn = `#!/bin/sh
+    case "$*" in
+      '-n kubernetes-vault delete secret ${secret}') rm ${secret} ;;
+      '-n kubernetes-vault create secret generic ${secret} --from-file=${key}=/dev/stdin') set -C; cat > ${secret} ;;
+      *) exit 1 ;;
+    esac`;
+  chmodSync(administrator.folder.write('bin/kubectl', standIn), 0o755);
+  const file = administrator.folder.write(secret, 'leaked');
+  await follow(heading);
+  return readFileSync(file, 'utf8');
+}
+
+test('the controllers’ AppRole loses its secret_ids and tokens, and the new secret_id works', async () => {
+  const role = 'auth/approle/role/kubernetes-vault';
+  await administrator.types(`vault auth enable approle; vault write ${role} token_period=1h`);
+  const { role_id } = (await vault.request<Answer>('GET', `${role}/role-id`)).data;
+  const create = async () =>
+    (await vault.request<Answer>('POST', `${role}/secret-id`, {})).data['secret_id'];
+  const logIn = (secret_id: string | undefined) =>
+    client.request<Answer>('POST', 'auth/approle/login', { role_id, secret_id });
+  const leaked = [await create(), await create()];
+  const { auth } = await logIn(leaked[0]);
+  const pod = await startPod('prod/shop');
+
+  const stored = await storedBy(
+    'If the controllers use an AppRole',
+    'kubernetes-vault-approle',
+    'secret-id',
+  );
+
+  await logIn(stored);
+  for (const secretId of leaked) await assert.rejects(logIn(secretId), { status: 400 });
+  assert.ok(await isRevoked(auth.client_token));
+  assert.ok(!(await isRevoked(pod.token)));
+});
+
+test('the controllers’ stored token is replaced, and a role with a longer name keeps its token', async () => {
+  const tokenOf = (role: string) =>
+    administrator.types(`vault write auth/token/roles/${role} allowed_policies=issue orphan=true period=24h > /dev/null
+      vault token create -role=${role} -field=token`);
+  const [leaked, other] = [await tokenOf('kubernetes-vault'), await tokenOf('kubernetes-vault-eu')];
+
+  const stored = await storedBy(
+    'If the controllers use a stored token',
+    'kubernetes-vault-token',
+    'token',
+  );
+
+  assert.deepEqual(await Promise.all([leaked, other, stored].map(isRevoked)), [true, false, false]);
+});

@@ -156,7 +156,7 @@ export const DELAYS = {
   })),
   interception: stuck('platform', ({ certainty }: { certainty: Certainty }) => ({
     message: INTERCEPTIONS[certainty],
-    remedy: forPlatform`find the credential's accessor in the leader's log, and search Vault's audit log for its hash (docs/how-to/interception.md)`,
+    remedy: forPlatform`find the credential's accessor in the leader's log, and search Vault's audit log for its hash (docs/how-to/leaked-secret.md#investigate-an-interception)`,
   })),
 };
 

@@ -16,7 +16,7 @@ type Refused = { refusal: Explanation };
 const VERSION_LOST = { ...APP, event: 'VaultVersionLost' } as const;
 const NOT_RECORDED = { ...PLATFORM, event: 'VaultVersionsNotRecorded' } as const;
 
-const LEASES_PAGE = 'docs/reference/revocation.md#which-leases-the-leader-watches';
+const LEASES_PAGE = 'docs/reference/events.md#which-leases-the-leader-watches';
 const UNNOTICED = 'a revoked lease would go unnoticed';
 const NOT_PINNED = 'a replaced pod would read the latest version of each secret, even a wrong one';
 
