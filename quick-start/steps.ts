@@ -14,7 +14,7 @@ export interface Verdict {
 interface Described {
   readonly title: string;
   readonly why: string;
-  /** Not needed if everything works, so the guide leaves it out. */
+  /** Only for an installation that exists already, so the tests that type the steps leave it out. */
   readonly isRepair?: true;
   readonly whySkip?: (kubectl: Kubectl) => Promise<string | undefined>;
   readonly isDone?: Check;

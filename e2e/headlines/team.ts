@@ -35,7 +35,7 @@ export class Team {
     await kubectl('create', 'namespace', this.namespace);
     await this.kubectl('wait', '--for=create', 'serviceaccount/default');
     await admitDeveloper(this.developer, this.namespace);
-    await this.developer.types(guide('how-to/private-registry', 'Add a pull secret'));
+    await this.developer.types(guide('start/install', 'imagePullSecrets for apps'));
   }
 
   /** A writer's release also has objects outside its namespace. */

@@ -16,7 +16,6 @@ import { withDisruptionRules } from '../docs/disruption-rules.ts';
 import { withEventTables } from '../docs/events.ts';
 import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
-import { withSteps } from '../docs/quick-start-steps.ts';
 import { withSetupKeys } from '../docs/setup-options.ts';
 import { messagesPage } from '../messages/page.ts';
 import { withCurrentQuotes } from '../messages/quotes.ts';
@@ -94,7 +93,6 @@ export const GENERATORS: readonly Generator[] = [
   { files: 'docs/reference/healing.md', rewrite: withDisruptionRules },
   { files: 'docs/reference/metrics.md', rewrite: withMetricsTable },
   { files: 'docs/reference/setup.md', rewrite: withSetupKeys },
-  { files: 'docs/how-to/quick-start-by-hand.md', rewrite: withSteps },
   // No line of it is written by hand, but reviewers should see its diff.
   { files: 'test/messages.md', rewrite: () => messagesPage(SECTIONS) },
   { files: '.gitattributes', rewrite: gitAttributes },

@@ -13,7 +13,7 @@ const policies = setupPolicies(
   },
 );
 
-/** The policies of `setup` as files, because the quick start also runs by hand, and without node_modules. */
+/** The policies of `setup` as files, because the quick start runs without node_modules. */
 export const QUICK_START_POLICIES: readonly Generator[] = Object.entries(policies).map(
   ([name, text]) => ({
     files: `deploy/quick-start/policies/${name}.hcl`,

@@ -1,5 +1,5 @@
 /**
- * Makes a release in dist/release, for clusters that reach no registry: docs/how-to/air-gapped.md. Settings come
+ * Makes a release in dist/release, for clusters that reach no registry: docs/how-to/from-release.md#install-in-an-air-gapped-cluster. Settings come
  * from the environment, as for `make images`. PLATFORM can have several values, separated by commas.
  */
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-# All values of the chart with their defaults. docs/reference/chart.md has examples for common tasks.
+# All values of the chart with their defaults. docs/reference/chart.md explains how to set them.
 # You must set vault.addr, watchNamespace, and one auth method in vault.auth. `kubernetes-vault apply` generates these
 # values.
 
@@ -256,7 +256,7 @@ injection:
   # For a Vault that requires client certificates: a Secret of type kubernetes.io/tls in each app's namespace.
   clientCertificateSecret: ''
   # Secrets in each app's namespace for pulling the init container's image: [{name: registry}]. They are added to the
-  # pod's pull secrets: docs/how-to/private-registry.md.
+  # pod's pull secrets: docs/start/install.md#imagepullsecrets-for-apps.
   imagePullSecrets: []
   # Additional environment variables for the init container, such as {SECRETS_REFRESH: 1m}. See
   # docs/reference/init-container.md.
@@ -533,7 +533,7 @@ readinessProbe:
   timeoutSeconds: 5
 # Seconds that a controller is given to shut down. Pushes in progress can take 5 s to finish.
 terminationGracePeriodSeconds: 15
-# Name of a PriorityClass. On GKE, system-cluster-critical requires a ResourceQuota. See docs/how-to/special-clusters.md.
+# Name of a PriorityClass. On GKE, system-cluster-critical requires a ResourceQuota. See docs/reference/chart.md#a-priority-class-on-gke.
 priorityClassName: ''
 # Labels of the nodes that can run controllers. Your labels are added to the default.
 nodeSelector:

@@ -325,7 +325,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       assert.deepEqual(await namesOf('clusterrolebindings,rolebindings', ours), []);
       await secretHas('settings', 'THEME', 'light');
       await reader.typed(
-        commandsIn(passage(guide('how-to/uninstall', 'Remove the chart'))).replace(/^helm .*/m, ''),
+        commandsIn(passage(guide('how-to/upgrading', 'Remove the chart'))).replace(/^helm .*/m, ''),
       );
     });
   });

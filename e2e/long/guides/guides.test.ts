@@ -146,7 +146,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
 
   test('an uninstall leaves nothing behind', async () => {
     await Promise.all([
-      reader.types(guide('how-to/uninstall', 'Remove the chart')),
+      reader.types(guide('how-to/upgrading', 'Remove the chart')),
       deleteNamespaces('shop', 'monitoring'),
     ]);
     await reader.types(guide('reference/rollouts', 'Remove the guard'));

@@ -60,8 +60,8 @@ test('S41 the Raft leader’s pod is deleted by force, another one serves, and t
 });
 
 test('the doctor finds nothing wrong before and after an upgrade, as the guide says', async () => {
-  const page = 'docs/how-to/kustomize.md';
-  const said = await reader.types({ page, heading: 'Upgrade' });
+  const page = 'docs/how-to/gitops.md';
+  const said = await reader.types({ page, heading: 'Upgrade the overlay' });
   assert.equal(said.match(/^0 failed, /gm)?.length, 2, said);
 });
 

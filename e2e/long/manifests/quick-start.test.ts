@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { after, afterEach, test } from 'node:test';
 import { NAMESPACES } from '../../../quick-start/namespaces.ts';
 import type { Status } from '../../../src/controller/status/status.ts';
-import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { pageOf, statusCommand } from '../../../test/support/installation/status.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quickStartCommands } from '../../../test/support/quick-start-commands.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import { loseSandbox, rebootNode } from '../../cluster/harm.ts';
 import { APPS, eventsOf, readyApps, servedEach, tokensWork } from '../../support/apps.ts';
@@ -19,7 +19,7 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { podSecurityOf } from '../../support/pod-security.ts';
 import { logOf, type PodSeen, podsOf } from '../../support/pods.ts';
 import { quickStart } from '../../support/quick-start.ts';
-import { passage, Reader } from '../../support/reader.ts';
+import { Reader } from '../../support/reader.ts';
 import {
   deletePodByForce,
   drain,
@@ -40,9 +40,8 @@ afterEach(reportIfFailed);
 after(() => quickStart('down'));
 
 // The other files install with `up`.
-test('the guide’s commands give each of an app’s five pods its own valid token', async () => {
-  const byHand = passage({ page: 'docs/how-to/quick-start-by-hand.md' });
-  const said = await reader.typed(blocksIn(byHand, 'sh')[0] ?? '');
+test('the commands of `up --dry-run` give each of an app’s five pods its own valid token', async () => {
+  const said = await reader.typed(quickStartCommands());
   assert.doesNotMatch(said, /\b(?:hvs|s)\.[A-Za-z0-9_-]{20,}/, 'it shows a token');
   const pods = await readyApps(5);
   await tokensWork(pods);

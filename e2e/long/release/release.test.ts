@@ -149,7 +149,7 @@ async function deployFirstApp(): Promise<string> {
   const [prepare = '', deploy = ''] = blocksIn(passage(app), 'sh');
   await type(prepare);
   await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
-  await follow('how-to/private-registry', 'Add a pull secret');
+  await follow('start/install', 'imagePullSecrets for apps');
   return await type(deploy);
 }
 
@@ -284,11 +284,11 @@ describe('a user without a clone', {
 
   test('uninstalls, which leaves nothing in the cluster, and only the secrets in Vault', async () => {
     await deleteNamespaces('shop');
-    await follow('how-to/uninstall', 'Remove the chart');
+    await follow('how-to/upgrading', 'Remove the chart');
     await follow('reference/rollouts', 'Remove the guard');
     await follow('reference/healing', 'The guard');
     await nothingLeft(emptyCluster);
-    await follow('how-to/uninstall', 'Remove the setup from Vault');
+    await follow('how-to/upgrading', 'Remove the setup from Vault');
     assert.deepEqual(Object.keys(JSON.parse(await type('vault auth list -format=json'))), [
       'token/',
     ]);

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
@@ -12,13 +13,21 @@ const folder = new ScratchFolder('chart-guide');
 const pages = [
   read('reference/chart'),
   read('how-to/hardening'),
-  read('how-to/named-approles'),
-  read('reference/controller-logins'),
+  read('how-to/named-approles') + read('reference/controller-logins'),
   read('reference/connection'),
   read('how-to/monitoring'),
 ];
 const isValues = (text: string) => !/^(apiVersion|scrape_configs):/m.test(text);
-const blocks = pages.flatMap((page) => blocksIn(page, 'yaml')).filter(isValues);
+const valuesIn = (page: string) => blocksIn(page, 'yaml').filter(isValues);
+const blocks = pages.flatMap(valuesIn);
+
+test('each of the guides has values to check', () => {
+  const without = pages.filter((page) => valuesIn(page).length === 0);
+  assert.deepEqual(
+    without.map((page) => page.split('\n')[0]),
+    [],
+  );
+});
 
 for (const [index, text] of blocks.entries()) {
   const [first = ''] = text.split('\n');

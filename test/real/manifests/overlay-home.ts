@@ -1,7 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { configText, type KubeObject } from '../../support/chart/rendered-chart.ts';
-import { blocksIn, commandsIn } from '../../support/docs/markdown.ts';
+import { commandsIn } from '../../support/docs/markdown.ts';
 import { execute } from '../../support/execute.ts';
 import type { Controller } from '../../support/installation/controller.ts';
 import {
@@ -9,6 +9,7 @@ import {
   type PodWish,
   sharedInstallation,
 } from '../../support/installation/installation.ts';
+import { quickStartCommands } from '../../support/quick-start-commands.ts';
 import { type ControlPlane, startControlPlane } from '../../support/real/control-plane.ts';
 import { named } from '../../support/real/kube-objects.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
@@ -29,8 +30,6 @@ const KUBECTL = `kubectl() {
     *) "$KUBECTL" "$@" ;;
   esac
 }`;
-
-const GUIDE = new URL('../../../docs/how-to/quick-start-by-hand.md', import.meta.url);
 
 /**
  * Real servers after the commands that set up an overlay, run in a copy of deploy/.
@@ -69,13 +68,10 @@ export async function installOverlay(overlay: Overlay, instead?: (plane: Control
   };
 }
 
-/** The quick start's commands are in its guide, those of the other overlays in their READMEs. */
+/** The quick start's commands come from its program, and those of the other overlays from their READMEs. */
 function commandsOf(overlay: Overlay): string {
-  if (overlay !== 'quick-start') {
-    return commandsIn(readFileSync(join(DEPLOY, overlay, 'README.md'), 'utf8'));
-  }
-  const [commands = ''] = blocksIn(readFileSync(GUIDE, 'utf8'), 'sh');
-  return commands;
+  if (overlay === 'quick-start') return quickStartCommands();
+  return commandsIn(readFileSync(join(DEPLOY, overlay, 'README.md'), 'utf8'));
 }
 
 async function carryOut(commands: string, home: Installation): Promise<void> {

@@ -36,7 +36,7 @@ async function made(name: string, checkout: string, prefix = ''): Promise<string
   return content;
 }
 
-const guide = ['air-gapped', 'kustomize']
+const guide = ['from-release', 'gitops']
   .map((name) => readFileSync(join(CHECKOUT, `docs/how-to/${name}.md`), 'utf8'))
   .join('');
 

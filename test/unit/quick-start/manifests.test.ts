@@ -12,7 +12,7 @@ import { ROOT, withImages } from '../../../quick-start/workloads.ts';
 const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
 const imagesIn = (text: string) => text.match(/(?<=image: )\S+/g);
 const caPod = read('quick-start/external-ca.yaml');
-const page = read('docs/start/quick-start.md') + read('docs/how-to/quick-start-by-hand.md');
+const page = read('docs/start/quick-start.md');
 
 test('our images get the prefix, and Vault’s is replaced together with its command line', () => {
   const text = `${caPod}---\n- image: kubernetes-vault-init:1\n- image: other:1\n`;
@@ -46,13 +46,6 @@ test('down knows all objects that the manifests create outside of namespaces', (
 test('the program and the manifests have the same role_id and the same image of Vault', () => {
   assert.ok(read('deploy/quick-start/sample-app/sample-app.yaml').includes(ROLE_ID));
   assert.deepEqual(imagesIn(caPod), imagesIn(read('deploy/quick-start/vault/vault.yaml')));
-});
-
-test('the guide’s commands remove the same objects as the program', () => {
-  const wide = new Set(CLUSTER_WIDE.map((name) => name.split('/')[1]));
-  const names = [...wide].join(' ');
-  assert.ok(page.includes(`kubectl delete clusterrolebindings,clusterroles ${names} `));
-  assert.ok(page.includes(`kubectl delete namespaces ${NAMESPACES.join(' ')}\n`));
 });
 
 test('every option in the guide exists', () => {

@@ -101,7 +101,7 @@ export const REFUSALS = {
     'platform',
     refusal((value) => [
       `the init container of kubernetes-vault cannot start, because its image ${value} cannot be pulled`,
-      forPlatform`if the registry requires authentication, give the namespace a pull secret (docs/how-to/private-registry.md); otherwise push the image, or roll back the upgrade that introduced it (docs/how-to/upgrading.md#roll-back)`,
+      forPlatform`if the registry requires authentication, give the namespace a pull secret (docs/start/install.md#imagepullsecrets-for-apps); otherwise push the image, or roll back the upgrade that introduced it (docs/how-to/upgrading.md#roll-back)`,
     ]),
   ),
   'init-image-broken': stuck(
