@@ -10,7 +10,7 @@ import { readyPods } from '../support/pods.ts';
 import { guide, shownIn, warningOf } from '../support/shop.ts';
 import type { Team } from './team.ts';
 
-const PAGE = 'reference/real-secrets';
+const PAGE = 'how-to/real-secrets';
 const VALUES = 'deploy/helm/vault-secrets -n shop -f secrets.yaml';
 
 export function realSecrets(team: Team): void {
@@ -27,7 +27,7 @@ export function realSecrets(team: Team): void {
   );
 
   test("the guide's Secrets exist when Helm returns, and the certificate is renewed", async () => {
-    await reader.types(guide('how-to/real-secrets', 'Install the writer'));
+    await reader.types(guide(PAGE, 'Install the writer'));
     // The namespace has a Secret `registry` already.
     const { registry: pull, ...others } = shownIn(guide(PAGE, 'Entry syntax')).secrets;
     reader.writes('more.yaml', stringify({ secrets: { pull, ...others } }));

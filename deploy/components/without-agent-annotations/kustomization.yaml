@@ -1,5 +1,6 @@
 # Leaves out the policy for the annotations of the Vault Agent Injector. List it after the component injection.
-# `kubectl apply` does not delete what is already installed: docs/reference/agent-injector.md has the command.
+# `kubectl apply` does not delete what is already installed, so also run:
+#   kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy kubernetes-vault-agent-annotations
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

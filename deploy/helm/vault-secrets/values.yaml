@@ -1,5 +1,5 @@
 # The Secrets to sync from Vault. Each Secret is named after its entry's key, unless the entry sets `name`. See
-# docs/reference/real-secrets.md.
+# docs/how-to/real-secrets.md.
 #   secrets:
 #     settings:
 #       from: secret/apps/shop/settings
@@ -16,6 +16,7 @@ secrets: {}
 shared: false
 # If an entry lists a namespace that is missing or terminating, fail before anything is changed, and name the entries to remove.
 # Requires permission to list namespaces. Has no effect in `helm template` or Argo CD, which render without the cluster.
+# Disable it if a parent chart creates the namespaces in the same release.
 # With null, the check runs if this chart installs its guard and isn't a subchart.
 checkNamespaces: null
 # How often each Secret is compared with Vault. The minimum is injection.minRefresh in the kubernetes-vault chart.
@@ -41,6 +42,7 @@ podAnnotations: {}
 # Additional labels for the writer's pod.
 podLabels: {}
 # Security context of the pod, which also applies to the writer's container. Example: {runAsUser: 10001, runAsGroup: 10001}.
+# On OpenShift, set neither a user nor a group.
 podSecurityContext: {}
 # Node selector for the writer's pod.
 nodeSelector: { kubernetes.io/os: linux }

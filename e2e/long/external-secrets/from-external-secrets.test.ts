@@ -248,7 +248,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await deleteDefinitions();
     await assertUnharmed();
     await reader.typed('vault kv patch secret/apps/shop/settings LEVEL=info');
-    await reader.types(guide('reference/real-secrets', 'Refresh now'));
+    await reader.types(guide('how-to/real-secrets', 'Refresh now'));
     await eventually(
       'the Secret has the new value',
       async () => atob((await secret('shop', 'settings')).data.LEVEL) === 'info',

@@ -182,7 +182,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
     assert.deepEqual(Object.keys(files), ['ca.crt', 'db', 'conf/app.env']);
 
     assert.match(
-      await reader.types(guide('how-to/injector-to-approles', 'Create the AppRoles')),
+      await reader.types({ page: MOVE, heading: 'Create the AppRoles' }),
       quoting('src/cli/inject/report.ts', /✓ Deployment shop\/web/, ', role', / legacy/),
     );
     await reader.types({ page: MOVE, heading: 'Move an app' });

@@ -183,7 +183,7 @@ describe('apps that keep their role', {
       [],
     );
     const pod = runnable('variables', agentPod());
-    Object.assign(pod.metadata, shownIn(guide('reference/agent-injector', 'Get variables')));
+    Object.assign(pod.metadata, shownIn(section('Get variables')));
     await applyObjects(pod);
     assert.equal((await environmentOf(await ready('variables'))).DB_PASSWORD, 'swordfish');
   });

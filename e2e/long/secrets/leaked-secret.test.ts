@@ -146,12 +146,11 @@ describe('a leaked secret', { skip: !isOwnCluster() && 'runs Vault on the node' 
     const recover = async (namespace: string) => {
       const developer = await developerIn(namespace);
       developer.substitutes(/(?<=secret[ /])settings/g, 'api');
-      const section = (heading: string) =>
-        developer.types(guide('reference/real-secrets', heading));
+      const section = (heading: string) => developer.types(guide('how-to/real-secrets', heading));
       await vault.request('DELETE', `secret/data/apps/${namespace}/api`);
       await assert.rejects(section('Refresh now'), /timed out/);
       assert.match(
-        await section('If the wait times out'),
+        await section('If a Secret is missing or outdated'),
         messageFor('VaultSecretStale', 'entry-missing', `${namespace}/api`),
       );
       await store(namespace, 'restored');

@@ -32,7 +32,7 @@ import {
   warningOf,
 } from '../../support/shop.ts';
 
-const PAGE = 'reference/real-secrets';
+const PAGE = 'how-to/real-secrets';
 const WRITERS = 'app.kubernetes.io/name=vault-secrets';
 const WRITTEN = '--selector=secret.boostport.com/release';
 const CERTIFICATE = (field: string) => `pki/issue/shop.web#${field} common_name=shop.example.com`;
@@ -231,7 +231,7 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       const pullSecret = guide(PAGE, "The pull secret for the writer's own image");
       await reader.types(pullSecret);
       await reader.typed(`vault kv put secret/apps/shop/registry config='{"auths":{}}'`);
-      const user = shownIn(guide(PAGE, 'A required user or group'));
+      const user = { podSecurityContext: { runAsUser: 10001, runAsGroup: 10001 } };
       reader.writes('more.yaml', stringify({ ...shownIn(pullSecret), ...user }));
       await upgrade('-f more.yaml');
       assert.equal(atob((await secret('our-registry')).data['.dockerconfigjson']), '{"auths":{}}');

@@ -61,7 +61,7 @@ const NOT_CONVERTIBLE: ReadonlyMap<string, UnconvertibleError> = new Map(
     ),
     VaultPKISecret: new UnconvertibleError(
       "holds a certificate, which can't stay the same",
-      'write an entry that issues it, with takeOver: true (docs/reference/real-secrets.md#entry-syntax)',
+      'write an entry that issues it, with takeOver: true (docs/how-to/real-secrets.md#entry-syntax)',
     ),
   }),
 );

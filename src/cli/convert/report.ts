@@ -33,7 +33,7 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   'other-entry':
     'The folder already has another entry for these objects, and --add has kept it. If the object has changed since, remove that entry and convert again.',
   'other-release':
-    "These releases keep their names, because a second release can't take their Secrets. The guide's commands assume the name converted, so install and check the writers as in docs/reference/convert.md#another-release",
+    "These releases keep their names, because a second release can't take their Secrets. The guide's commands assume the name converted, so install and check the writers as in docs/how-to/from-external-secrets.md#another-release",
   'shorter-interval':
     'These objects have a shorter interval, so their changes will arrive later than they do now. Lower refresh, or give their namespaces writers of their own.',
   'beside-shared-writer':

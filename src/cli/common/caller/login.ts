@@ -178,5 +178,5 @@ function remedyFor(error: VaultError, { nameOf, get }: Server): string {
   // On a workstation, a Vault that can't be reached is most likely a wrong address or CA.
   return isTemporary(error) && kind !== 'unreachable'
     ? 'try again later'
-    : `check ${nameOf('ADDR')}, ${nameOf('CACERT')} and the other variables in docs/reference/check.md`;
+    : `check ${nameOf('ADDR')}, ${nameOf('CACERT')} and the other variables in docs/how-to/check-in-ci.md#your-vault-token`;
 }

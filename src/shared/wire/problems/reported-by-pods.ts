@@ -148,7 +148,7 @@ export const REPORTED_BY_PODS = {
   })),
   'secret-not-owned': row(APP_WARNING, () => ({
     message: 'it belongs to another tool or release, so it is not written',
-    remedy: forNamespaceAdmin`choose another name, or take it over with takeOver: if-equal (docs/how-to/take-over.md)`,
+    remedy: forNamespaceAdmin`choose another name, or take it over with takeOver: if-equal (docs/how-to/real-secrets.md#take-over-an-existing-secret)`,
   })),
   'secret-not-equal': row(APP_WARNING, ({ keys }) => ({
     message: `its entry would change or remove ${keys || 'a key'}, so it is not taken over`,
@@ -168,12 +168,12 @@ export const REPORTED_BY_PODS = {
   })),
   'secret-contested': row(APP_WARNING, ({ keys, editors }) => ({
     message: `${editors || 'another party'} keeps ${keys ? `changing ${keys}` : 'taking it over'}, and the writer keeps reverting the change`,
-    remedy: forNamespaceAdmin`follow docs/how-to/take-over.md to stop the other party without losing the Secret, or remove the entry from the chart's values`,
+    remedy: forNamespaceAdmin`follow docs/how-to/real-secrets.md#take-over-an-existing-secret to stop the other party without losing the Secret, or remove the entry from the chart's values`,
   })),
   'secret-has-owner': row(APP_WARNING, () => ({
     message:
       'it has an owner reference that the writer has no permission to remove, so deleting that owner would delete the Secret',
-    remedy: forApp`keep the owner until you have protected the Secret and removed its metadata.ownerReferences (docs/how-to/take-over.md)`,
+    remedy: forApp`keep the owner until you have protected the Secret and removed its metadata.ownerReferences (docs/how-to/real-secrets.md#take-over-an-existing-secret)`,
   })),
   'ca-expires': row({ ...PLATFORM_WARNING, isForecast: true }, ({ time }) => ({
     message: `a CA in the certificate's chain is valid only until ${time}, and clients reject the certificate after that`,

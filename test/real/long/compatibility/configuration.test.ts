@@ -101,7 +101,7 @@ test('without prometheus, metrics are on port 80, as in the original', () => {
   assert.equal(settingsOf(plain, environment, FILES).prometheus.port, 80);
 });
 
-/** What the original accepted and ours refuses, as listed in docs/reference/go-program.md. */
+/** What the original accepted and ours refuses, as listed in README.md. */
 const REFUSED: readonly [what: string, line: RegExp, instead: string, problem: RegExp][] = [
   [
     'a key in other letters',

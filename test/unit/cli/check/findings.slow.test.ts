@@ -24,7 +24,7 @@ function check(input: Input, options: Partial<ReportOptions> = {}) {
   return reportOn(renderingOf(input), { namespace: 'shop', ...options });
 }
 
-const REFERENCE = readFileSync('docs/reference/check.md', 'utf8');
+const REFERENCE = readFileSync('docs/how-to/check-in-ci.md', 'utf8');
 
 function expectHeading(heading: string, cases: readonly Case[]): void {
   for (const [what, input, expected] of cases) {

@@ -88,7 +88,7 @@ test("a chart is named without its URL's credentials, and without the lines of H
 test('JSON has only documented keys, and no value of a Secret', () => {
   const text = yaml(other, broken, webWith({}, { envFrom }));
   const printed = formatReport(check({ file: 'web.yaml', text }), 'json');
-  const reference = readFileSync('docs/reference/check.md', 'utf8');
+  const reference = readFileSync('docs/how-to/check-in-ci.md', 'utf8');
   for (const [, key] of printed.matchAll(/^ *"(\w+)":/gm))
     assert.ok(reference.includes(`\`${key}\``), key);
   assert.doesNotMatch(printed, /hunter2/);
