@@ -1,6 +1,7 @@
 /**
  * Counts what idle controllers, a sidecar and the Injector's agent add to a real audit log. `make bench-audit-log` runs it,
- * and docs/reference/sizing.md has the method and the results.
+ * and docs/reference/sizing.md has the method and the results. The bytes include each request and its response. The programs
+ * run as plain processes, with their usual probes. Jitter shortens each interval, so a sidecar averages 320 reads a day.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

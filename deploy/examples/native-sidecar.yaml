@@ -1,6 +1,6 @@
 # An app whose token is renewed as long as its pod lives, by the init image as a native sidecar (Kubernetes 1.29 or
 # later). It runs in the namespace of the quick start: kubectl apply -f FILE.
-# For a Vault with https, add VAULT_CACERT and its volume, as docs/how-to/own-init-container.md shows.
+# For a Vault with https, add VAULT_CACERT and its volume, as docs/reference/init-container.md#declare-the-init-container-yourself shows.
 # The numbers mark the differences from an ordinary init container.
 apiVersion: apps/v1
 kind: Deployment

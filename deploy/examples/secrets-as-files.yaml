@@ -1,6 +1,6 @@
 # An app that finds its secrets in files, and knows nothing of Vault. The init image runs as a native sidecar
 # (Kubernetes 1.29 or later) and renews them. It runs in the namespace of the quick start: kubectl apply -f FILE.
-# For a Vault over https, add VAULT_CACERT and its volume, as docs/how-to/own-init-container.md shows.
+# For a Vault over https, add VAULT_CACERT and its volume, as docs/reference/init-container.md#declare-the-init-container-yourself shows.
 # What it has beside an ordinary init container is marked with numbers.
 apiVersion: apps/v1
 kind: Deployment

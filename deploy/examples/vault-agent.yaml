@@ -1,6 +1,6 @@
 # An app whose token is delivered by an ordinary init container, and renewed by Vault Agent (OpenBao's in this example)
 # as a native sidecar. It runs in the namespace of the quick start: kubectl apply -f FILE.
-# For a Vault with https, give both init containers VAULT_CACERT and its volume, as docs/how-to/own-init-container.md shows.
+# For a Vault with https, give both init containers VAULT_CACERT and its volume, as docs/reference/init-container.md#declare-the-init-container-yourself shows.
 # The numbers mark the differences from an ordinary app.
 apiVersion: v1
 kind: ConfigMap

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { eventually } from './eventually.ts';
 import type { Reader } from './reader.ts';
 
-const GUIDE = { page: 'docs/how-to/raft.md', heading: 'Raft membership' };
+const GUIDE = { page: 'docs/explanation/elections.md', heading: 'Raft membership' };
 /** The line of a voter: its pod, its state, and its role. */
 const VOTER = /^(kubernetes-vault-\S+) .*?\balive +(?:leader(?:, active)?|voter) /gm;
 

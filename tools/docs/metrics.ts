@@ -20,12 +20,13 @@ export function listedMetrics(): readonly z.output<typeof METRIC>[] {
   return registry.getMetricsAsArray().map((metric) => METRIC.parse(metric));
 }
 
-/** The page with its table from the current code. */
+/** The page with its table from the current code. The page itself names the standard metrics of a process. */
 export function withMetricsTable(page: string): string {
-  const rows = listedMetrics().map(({ name, type, labels, help }) => {
+  const own = listedMetrics().filter(({ name }) => !name.startsWith('process_'));
+  const rows = own.map(({ name, type, labels, help }) => {
     const kind = labels.length === 0 ? type : `${type} (${labels.join(', ')})`;
-    return `| \`${name}\` | ${kind} | ${help.replaceAll('|', '\\|')} |`;
+    return `| \`${name}\`<br>${kind} | ${help.replaceAll('|', '\\|')} |`;
   });
-  const table = ['| Name | Type (labels) | Meaning |', '|---|---|---|', ...rows];
+  const table = ['| Name, type (labels) | Meaning |', '|---|---|', ...rows];
   return replacePart(page, 'metrics', `${table.join('\n')}\n`);
 }

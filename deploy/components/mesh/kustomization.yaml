@@ -1,4 +1,4 @@
-# Keeps Istio or Linkerd out of our container's way: docs/how-to/meshes.md. Your overlay lists it after the component
+# Keeps Istio or Linkerd out of our container's way: docs/how-to/network-policies.md#run-in-a-service-mesh. Your overlay lists it after the component
 # injection, and a copy of settings.yaml, under another name, among its resources.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

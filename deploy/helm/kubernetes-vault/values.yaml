@@ -146,7 +146,7 @@ namespaceRoles:
   # Audience of the service account token for loginMount.
   audience: kubernetes-vault
   # A pod that can't accept incoming connections receives its credential by connecting to this port on the controllers. Set
-  # to 0 to disable reverse connections. See docs/reference/network.md.
+  # to 0 to disable reverse connections. See docs/how-to/network-policies.md#ports.
   reversePort: 28200
 
 # Rolls out a workload with `vault-on-change: rollout` when one of its secrets changes: docs/how-to/rollouts.md.
@@ -193,7 +193,7 @@ authorization:
   # AppRoles.
   allowAll: false
 
-# The status page: docs/how-to/status.md.
+# The status page: docs/how-to/monitoring.md#open-the-status-page.
 status:
   # Port of the status page, on the pod's loopback address only. Set to 0 to disable the page.
   port: 9180
@@ -239,7 +239,7 @@ injection:
   # Minimum interval that a pod can request with the annotation vault-refresh. Also limits the rate of vault-refresh-at.
   minRefresh: 30s
   # The apps' service mesh: istio or linkerd. The policies then exclude the init container's port and Vault's port from the
-  # mesh. See docs/how-to/meshes.md.
+  # mesh. See docs/how-to/network-policies.md#run-in-a-service-mesh.
   mesh: ''
   # Options for a mesh with a non-default configuration. `excludeVault: false` keeps traffic to Vault inside the mesh. Set
   # defaultInboundPorts and defaultOutboundPorts to the ports that the mesh's installation already excludes, such as
@@ -332,7 +332,7 @@ serviceAccount:
 peerPort: 45680
 
 # Leader election method. With lease, the controllers use a Kubernetes Lease. With raft, they elect a leader among
-# themselves, which then also acquires the Lease. See docs/how-to/raft.md.
+# themselves, which then also acquires the Lease. See docs/explanation/elections.md#switch-to-raft.
 election: lease
 # Settings for election: raft.
 cluster:

@@ -1,4 +1,4 @@
-# The annotations that keep a service mesh out of our container's way: docs/how-to/meshes.md. The mesh's injector is a
+# The annotations that keep a service mesh out of our container's way: docs/how-to/network-policies.md#run-in-a-service-mesh. The mesh's injector is a
 # webhook, so it runs after this policy and sees them. Without the setting `mesh`, only `meshPatch` is evaluated.
 - name: meshKeys
   expression: |-

@@ -138,7 +138,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     const values = parse(await reader.typed('cat values.yaml'));
     values.vault.auth = auth;
     reader.writes('values.yaml', stringify(values));
-    await reader.types(guide('how-to/raft', 'Switch to Raft'));
+    await reader.types(guide('explanation/elections', 'Switch to Raft'));
     await readyControllers(3, SELECTOR);
     await threeMembers(reader);
     await newPodIsServed();
@@ -160,9 +160,12 @@ async function newPodIsServed(): Promise<void> {
   assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
 }
 
-/** The pod in the init container's guide. */
+/** A pod that declares the init container itself. */
 async function createPod(): Promise<void> {
-  const pod = shownIn(guide('reference/own-init-container', 'A named AppRole'));
+  const pod: KubeObject = parse(passage({ page: 'test/fixtures/named-approle-pod.yaml' }));
+  for (const container of [...pod.spec.initContainers, ...pod.spec.containers]) {
+    container.image = imageOf(container.image);
+  }
   const own: Readonly<Record<string, string>> = {
     VAULT_ADDR: vault.addr,
     VAULT_ROLE_ID: await reader.typed('vault read -field=role_id auth/approle/role/web/role-id'),

@@ -97,7 +97,7 @@ describe('three workers', { skip: !isOwnCluster() && 'adds nodes' }, () => {
   });
 
   describe('with Raft', () => {
-    before(diagnosed(() => cluster.reader.types(guide('how-to/raft', 'Switch to Raft'))));
+    before(diagnosed(() => cluster.reader.types(guide('explanation/elections', 'Switch to Raft'))));
 
     test('a leader whose node loses the other nodes steps aside, and their pods are served', (t) =>
       stepsAside(t, cluster, 'nodes'));

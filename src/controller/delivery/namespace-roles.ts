@@ -16,6 +16,7 @@ export const NAMESPACE_ROLE_LIMITS = {
 /**
  * Returns the parameters with which a namespace's role is created. The controller's Vault policy allows exactly these
  * values, and Vault compares them as text, so it would refuse `86400` in place of `24h`.
+ * The controllers never change or delete a role, so it outlasts its namespace, and another `policy` applies only to new roles.
  */
 export function namespaceRoleParameters(policy: string): Readonly<Record<string, string>> {
   return {

@@ -20,8 +20,9 @@ function podIn(name: string, heading: string): KubeObject {
   return parse(blocksIn(sectionOf(page, heading), 'yaml')[0] ?? '');
 }
 
-test('the app of the pod in the init container’s guide gets a token from a Vault with a private CA', async () => {
-  const manifest = podIn('reference/own-init-container', 'A named AppRole');
+test('the app of a pod with a named AppRole gets a token from a Vault with a private CA', async () => {
+  const file = new URL('../../fixtures/named-approle-pod.yaml', import.meta.url);
+  const manifest: KubeObject = parse(readFileSync(file, 'utf8'));
   const { initContainers, containers, volumes } = manifest.spec;
   const volumeAt = (path: string, [{ volumeMounts }]: KubeObject): KubeObject => {
     const mount = volumeMounts.find(({ mountPath }: KubeObject) => mountPath === path);
@@ -46,7 +47,7 @@ test('the app of the pod in the init container’s guide gets a token from a Vau
 });
 
 test('the pod with a namespace role uses the names that setup creates, and gets its secret', async () => {
-  const manifest = podIn('how-to/own-init-container', 'Write the pod');
+  const manifest = podIn('reference/init-container', 'Write the pod');
   const variables = envOf(manifest.spec.initContainers[0]);
   const { accounts, pods } = namesInVault('prod');
   const { projected } = manifest.spec.volumes.find((volume: KubeObject) => volume.projected);

@@ -59,15 +59,14 @@ test('the keys in the README and the guides exist in the configuration or the ch
   assertEach(named, ({ key }) => isKnown(key));
 });
 
-test('the guide to Raft has the component’s path of the key file', () => {
-  const settings = blocksIn(read('docs/how-to/raft.md'), 'yaml').map((it) => parse(it));
+test('the instructions in the component for Raft have its path of the key file', () => {
+  const instructions = read('deploy/components/raft/kustomization.yaml');
   const { spec } = parse(read('deploy/components/raft/controller.yaml')).spec.template;
   const [{ mountPath }] = spec.containers[0].volumeMounts;
   const [{ secret }] = spec.volumes;
-  assert.deepEqual(
-    settings.map(({ cluster }) => cluster.keyFile),
-    [`${mountPath}/${secret.items[0].path}`],
-  );
+  assert.deepEqual(found(instructions, /keyFile: (\S+)/g), [
+    `${mountPath}/${secret.items[0].path}`,
+  ]);
 });
 
 test('the files and folders in the pages for contributors exist', () => {

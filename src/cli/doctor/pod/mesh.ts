@@ -18,7 +18,7 @@ export function checkMesh({ spec }: Pod): Finding[] {
   return [
     about('pod.mesh').warning(
       `it has the container ${mesh}-proxy, and our admission policy has excluded no ports from that mesh`,
-      `set injection.mesh=${mesh} in the chart, run inject again if you use it, and replace the pod. A pod that declares our container itself needs the annotations in docs/reference/meshes.md`,
+      `set injection.mesh=${mesh} in the chart, run inject again if you use it, and replace the pod. A pod that declares our container itself needs the annotations in docs/how-to/network-policies.md#run-in-a-service-mesh`,
     ),
   ];
 }

@@ -140,7 +140,7 @@ export const DELAYS = {
       ? {
           message:
             'the sidecar has its credential, but the kubelet has not yet reported that its startup probe has passed',
-          remedy: forPlatform`wait if the node is busy; if the pod stays in Init, read its Unhealthy Event, and with Istio, set injection.mesh=istio in the chart (docs/how-to/meshes.md)`,
+          remedy: forPlatform`wait if the node is busy; if the pod stays in Init, read its Unhealthy Event, and with Istio, set injection.mesh=istio in the chart (docs/how-to/network-policies.md#run-in-a-service-mesh)`,
         }
       : {
           message:
