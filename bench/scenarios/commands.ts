@@ -51,7 +51,7 @@ export const commands: Scenario = {
     'inside an `if`, whose condition reads one more. `convert` gets five ExternalSecrets for each namespace. ' +
     '`status` asks a stand-in for the leader, and the doctor runs with `--pre`. The script of `setup` finds Vault ' +
     'configured already. `apply` runs the same code, and then Helm and the doctor. This Vault sends no ' +
-    '`X-Vault-Index`, so `cleanup` [follows each request with another](../docs/reference/cleanup.md#duration).',
+    '`X-Vault-Index`, so `cleanup` [follows each request with another](../src/cli/cleanup/README.md#duration).',
   figures: ROWS.flatMap(figuresOf),
   withoutFloor: true,
   runSeconds: 90,

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
 import { type Answer, clusterFor, contentsOf, logIn } from './cleanup.ts';
-import { blocksIn } from './docs/markdown.ts';
+import { blocksIn, sectionOf } from './docs/markdown.ts';
 import type { OpenBao } from './real/openbao.ts';
 import { Administrator, kvOn, planFor } from './setup.ts';
 import { tokenIssuer } from './vault/service-accounts.ts';
 
-const PAGE = readFileSync(new URL('../../docs/reference/cleanup.md', import.meta.url), 'utf8');
-export const POLICY = blocksIn(PAGE, 'hcl').join('');
+const PAGE = readFileSync(new URL('../../docs/reference/setup.md', import.meta.url), 'utf8');
+export const POLICY = blocksIn(sectionOf(PAGE, 'The policy for cleanup'), 'hcl').join('');
 
 export type Cluster = Awaited<ReturnType<typeof clusterFor>>;
 

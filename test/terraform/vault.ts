@@ -7,7 +7,7 @@ import { NAMESPACE_ROLE } from '../support/vault/service-accounts.ts';
 
 type Answer = { data: object; auth: { client_token: string } };
 
-const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/reference/terraform.md'), 'utf8');
+const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/how-to/terraform.md'), 'utf8');
 
 export const NO_CHANGES = 'plan -detailed-exitcode';
 

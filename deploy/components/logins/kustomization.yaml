@@ -1,4 +1,4 @@
-# Lets annotated pods use their namespace's role or an existing role: docs/explanation/logins.md. Your overlay lists it after
+# Lets annotated pods use their namespace's role or an existing role: docs/how-to/named-approles.md. Your overlay lists it after
 # the component injection, and a copy of settings.yaml, under another name, among its resources.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -63,7 +63,7 @@ upgradeCheck:
   # Start each new image once, in a pod in the namespace of the release, before the upgrade.
   enabled: true
 
-# How the controllers connect and authenticate to Vault. See docs/reference/controller-logins.md.
+# How the controllers connect and authenticate to Vault. See docs/how-to/named-approles.md#the-controllers-auth-methods.
 vault:
   # Address of Vault, such as https://vault.vault:8200. Pods also use this address, so it must be reachable from their
   # namespaces. Required.
@@ -110,7 +110,7 @@ vault:
   # The server name to verify in Vault's certificate, if it differs from the host in addr. The admission policy also passes
   # it to the pods.
   tlsServerName: ''
-  # The controllers' client certificate, if Vault requires one. Pods need their own. See docs/reference/connection.md.
+  # The controllers' client certificate, if Vault requires one. Pods need their own. See docs/how-to/vault-connection.md.
   clientCertificate:
     # Name of a Secret of type kubernetes.io/tls in the namespace of the release. Changes take effect without a restart.
     existingSecret: ''
@@ -121,7 +121,7 @@ vault:
 watchNamespace: ''
 
 # Gives every namespace its own AppRole and folder in Vault, so that apps only have to specify their secrets. Requires the
-# auth mounts and policies that `kubernetes-vault apply` creates. See docs/explanation/logins.md.
+# auth mounts and policies that `kubernetes-vault apply` creates. See docs/how-to/named-approles.md.
 namespaceRoles:
   # Let the controllers create a namespace's role when the first pod needs it.
   enabled: false
@@ -222,7 +222,7 @@ injection:
   agentAnnotations: true
   # Lets pods authenticate with a role of Vault's Kubernetes or JWT auth method by setting the annotation vault-role, and
   # lets apps that use the Vault Agent Injector keep their roles. In namespaces with the vault-agent-annotations label,
-  # enabling this also migrates the apps that have no entry in roleIds. See docs/explanation/logins.md.
+  # enabling this also migrates the apps that have no entry in roleIds. See docs/how-to/named-approles.md.
   login:
     # Mount path of the auth method, without the auth/ prefix, such as kubernetes. Leave empty to disable this method.
     mount: ''

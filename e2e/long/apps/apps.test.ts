@@ -68,7 +68,7 @@ async function prepare(): Promise<void> {
   // The previews must work without being on the list of namespaces.
   addTo('access.yaml', { cluster: 'prod', namespaces: ['shop'] });
   await installBySetup(admin, '-f access.yaml');
-  for (const page of [...PAGES_WITH_GRANTS, 'preview-namespaces']) {
+  for (const page of [...PAGES_WITH_GRANTS, 'access']) {
     await admin.types(howTo(page, 'Prepare Vault'));
   }
 
@@ -78,7 +78,7 @@ async function prepare(): Promise<void> {
   for (const commands of new Set(sections.map((section) => commandsIn(passage(section))))) {
     await admin.typed(commands);
   }
-  const login = howTo('preview-namespaces', 'Configure authentication');
+  const login = howTo('access', 'Configure authentication');
   addTo('values.own.yaml', { ...shownIn(login), rollouts: { interval: '5s' } });
   assert.match(await admin.types(login), /\D0 failed/);
 
@@ -179,7 +179,7 @@ async function vaultToken(): Promise<void> {
 }
 
 async function previews(): Promise<void> {
-  const deploy = howTo('preview-namespaces', 'Deploy and check a preview');
+  const deploy = howTo('access', 'Deploy and check a preview');
   const developerOf = async (namespace: string) => {
     const reader = new Reader(admin);
     reader.substitutes(/shop-pr-42/g, namespace);
@@ -199,7 +199,7 @@ async function previews(): Promise<void> {
   await stranger.typed('kubectl apply -f preview.yaml');
   await describes(
     stranger,
-    'preview-namespaces',
+    'access',
     quoting('src/shared/vault/refused-login.ts', 'does not allow the namespace', / billing/),
   );
 }
@@ -211,18 +211,18 @@ async function secondCluster(): Promise<void> {
   reader.writes('kubeconfig', await kubectl('config', 'view', '--minify', '--flatten'));
   reader.kubeconfig = reader.path('kubeconfig');
   await reader.typed('kubectl config rename-context "$(kubectl config current-context)" staging');
-  await reader.types(howTo('second-cluster', 'Create a directory'));
+  await reader.types(howTo('access', 'Create a directory'));
   const typeInStaging = (heading: string) => {
-    const section = howTo('second-cluster', heading);
+    const section = howTo('access', heading);
     reader.saves(section);
     return reader.typed(
       `exec 2>&1; mv *.yaml staging; cd staging\n${commandsIn(passage(section))}`,
     );
   };
   // The tests have only one cluster, which Vault knows by its UID.
-  await assert.rejects(typeInStaging('Install'), /--as-given=name/);
+  await assert.rejects(typeInStaging('Install in the second cluster'), /--as-given=name/);
   reader.substitutes(/apply -f access\.yaml/, '$& --as-given=name');
-  const installed = await typeInStaging('Install');
+  const installed = await typeInStaging('Install in the second cluster');
   assert.match(installed, /\D0 failed/);
   assert.doesNotMatch(
     installed,

@@ -71,11 +71,9 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     }
     // The doctor tries Vault itself, and has its own words for the refusal.
     assert.match(await reader.typed(`${name}\n! ${doctor}`), /controller.* secret_ids for /);
-    reader.exports({ pod: POD });
-    assert.match(
-      await reader.types(guide('reference/named-approles', 'When a pod waits')),
-      /condition met/,
-    );
+    const addRole = commandsIn(passage(guide('how-to/named-approles', 'Add another app')));
+    await reader.typed(addRole.replace('/api/', '/web/'));
+    await kubectl('wait', SHOP, '--for=condition=Ready', `pod/${POD}`, '--timeout=2m');
   });
 
   test('S41 of three replicas, another one serves when the leader is deleted', async () => {
@@ -132,7 +130,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   });
 
   test('the controllers switch to Raft and to an AppRole of their own, and keep serving', async () => {
-    const login = guide('reference/controller-logins', 'An AppRole of their own');
+    const login = guide('how-to/named-approles', 'An AppRole of their own');
     const { auth } = shownIn(login).vault;
     auth.approle.roleId = /[\da-f-]{36}/.exec(await reader.types(login))?.[0];
     const values = parse(await reader.typed('cat values.yaml'));

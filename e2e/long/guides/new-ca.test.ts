@@ -1,4 +1,4 @@
-/** docs/how-to/new-ca.md as it is typed: a planned change of Vault's CA, and then two unannounced changes of its certificate. */
+/** docs/how-to/vault-connection.md as it is typed: a planned change of Vault's CA, and then two unannounced changes of its certificate. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -26,7 +26,7 @@ import {
 } from '../../support/shop.ts';
 import { restart, rolledOut } from '../../support/users.ts';
 
-const DROP_THE_OLD_CA = guide('how-to/new-ca', 'Drop the old CA');
+const DROP_THE_OLD_CA = guide('how-to/vault-connection', 'Drop the old CA');
 const HELM_TEST = `helm test kubernetes-vault -n ${CONTROLLERS} --logs`;
 
 const reader = new Reader();
@@ -53,7 +53,7 @@ describe('a new certificate for Vault', {
 
   test('pods start while both CAs are trusted, and after the old one is dropped', async () => {
     await createCa('the second CA');
-    await reader.types(guide('how-to/new-ca', 'Trust both CAs'));
+    await reader.types(guide('how-to/vault-connection', 'Trust both CAs'));
     await rolledOut('shop', 'deployment/web');
     await changeCertificate();
     await Promise.all([reader.typed(HELM_TEST), restart('shop', 'deployment/web')]);
@@ -88,7 +88,9 @@ async function createCa(name: string) {
 async function changeCertificate(names?: string[]) {
   await vault.takeCertificateOf(ca, names);
   await eventually('Vault has its new certificate', () =>
-    reader.types(guide('how-to/new-ca', "Change Vault's certificate")).catch(() => undefined),
+    reader
+      .types(guide('how-to/vault-connection', "Change Vault's certificate"))
+      .catch(() => undefined),
   );
   // The guide's commands don't set the variable that OpenBao's CLI prefers.
   reader.exports({ BAO_CACERT: reader.path('new-ca.crt') });

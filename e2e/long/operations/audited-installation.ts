@@ -38,7 +38,7 @@ export class AuditedInstallation {
     await administer(admin, this.vault);
     for (const name of ['shop', ...OTHER_NAMESPACES]) await kubectl('create', 'namespace', name);
     await this.#install();
-    await admin.types(guide('how-to/preview-namespaces', 'Prepare Vault'));
+    await admin.types(guide('how-to/access', 'Prepare Vault'));
     await admin.typed(`vault kv put ${SECRET} password=${PASSWORD}
       echo 'path "secret/data/+/shop/*" { capabilities = ["read"] }' | vault policy write web -
       { vault policy read prod-controllers; sed s/sample-app/web/ deploy/quick-start/policies/controller.hcl; } |
@@ -66,7 +66,7 @@ export class AuditedInstallation {
     admin.writes('access.yaml', stringify({ cluster: 'prod', grants }));
     await installBySetup(admin, '-f access.yaml');
     const rules = [{ approles: ['web'], namespaces: ['legacy'], roleIds: { web } }];
-    const login = shownIn(guide('how-to/preview-namespaces', 'Configure authentication'));
+    const login = shownIn(guide('how-to/access', 'Configure authentication'));
     admin.writes('values.own.yaml', stringify({ ...login, authorization: { rules } }));
     await admin.typed(UPGRADE);
   }

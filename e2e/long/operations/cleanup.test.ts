@@ -148,7 +148,10 @@ async function install(admin: Reader, vault: OpenBao, postgres: Postgres): Promi
 }
 
 async function withDocumentedPolicy(admin: Reader): Promise<Reader> {
-  const [policy = ''] = blocksIn(passage(guide('reference/cleanup', 'Permissions')), 'hcl');
+  const [policy = ''] = blocksIn(
+    passage(guide('reference/setup', 'The policy for cleanup')),
+    'hcl',
+  );
   admin.writes('cleanup.hcl', policy);
   await admin.typed('vault policy write cleanup cleanup.hcl');
   const operator = new Reader(admin);

@@ -27,7 +27,7 @@ export function addCleanup(program: Command, choose: (options: CleanupCommand) =
 
 const NOTES = `
 Lists what will be removed, and asks for confirmation. Revoking the tokens drops their database users. No secrets are deleted.
-Requires an administrator's kubeconfig and Vault token (docs/reference/cleanup.md).
+Requires an administrator's kubeconfig and Vault token (docs/how-to/access.md#clean-up-after-deleted-namespaces).
 
 Examples:
   kubernetes-vault cleanup --dry-run

@@ -1,4 +1,11 @@
-/** When a certificate chain expires, and when to warn about that. The doctor, `status`, the metrics and the pods all use this. */
+/**
+ * When a certificate chain expires, and when to warn about that. The doctor, `status`, the metrics and the pods all use this.
+ *
+ * Only the Vault nodes that answer at Vault's address are checked, and `status` shows the one that answered last.
+ * A pod whose certificate has an expiring CA stays ready and isn't replaced, because a new certificate would have the same CA.
+ * With `leaf_not_after_behavior=truncate`, an expired CA issues expired certificates: a pod with a sidecar is then unready,
+ * and a pod without one starts and reports `ca-expires`.
+ */
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
 import { parseCertificates } from './pem.ts';

@@ -9,9 +9,7 @@ import { startOpenBao } from '../../support/real/openbao.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const page = ['how-to/named-approles', 'reference/named-approles', 'reference/controller-logins']
-  .map((name) => readFileSync(join(ROOT, `docs/${name}.md`), 'utf8'))
-  .join('');
+const page = readFileSync(join(ROOT, 'docs/how-to/named-approles.md'), 'utf8');
 
 const vault = await shared(startOpenBao());
 

@@ -315,7 +315,7 @@ test('the controllers can neither read a role_id nor delete a role', async () =>
 
 function follow(heading: string) {
   const page = readFileSync(
-    new URL('../../../docs/explanation/logins.md', import.meta.url),
+    new URL('../../../docs/how-to/named-approles.md', import.meta.url),
     'utf8',
   );
   return administrator.types(commandsIn(sectionOf(page, heading)));

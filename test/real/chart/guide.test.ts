@@ -13,8 +13,8 @@ const folder = new ScratchFolder('chart-guide');
 const pages = [
   read('reference/chart'),
   read('how-to/hardening'),
-  read('how-to/named-approles') + read('reference/controller-logins'),
-  read('reference/connection'),
+  read('how-to/named-approles'),
+  read('how-to/vault-connection'),
   read('how-to/monitoring'),
 ];
 const isValues = (text: string) => !/^(apiVersion|scrape_configs):/m.test(text);

@@ -11,7 +11,7 @@ export interface KeysPlan {
 }
 
 const NOTE_ON_COPY =
-  "Vault has a copy of the cluster's signing keys. Before the cluster signs with a new key, run this again (docs/how-to/cluster-keys.md).";
+  "Vault has a copy of the cluster's signing keys. Before the cluster signs with a new key, run this again (docs/how-to/vault-connection.md#rotate-the-clusters-signing-keys).";
 
 export function planKeys(situation: Situation): KeysPlan {
   const { plan, names, vault, run } = situation;

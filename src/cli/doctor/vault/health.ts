@@ -57,7 +57,7 @@ export async function examineHealth(
     ...trust,
     remedyForName: remedyForName(vault.serverName),
     remedyForCa:
-      'renew or replace that CA, and give a new root CA to the controllers and the pods first (docs/how-to/new-ca.md)',
+      'renew or replace that CA, and give a new root CA to the controllers and the pods first (docs/how-to/vault-connection.md#move-vaults-certificate-to-a-new-ca)',
   };
   const trusted = url.protocol === 'https:' ? trustedCas(ca) : [];
   const examine = async () => {
@@ -182,7 +182,7 @@ function checkSeal({ initialized, sealed }: Fields): Finding {
 }
 
 const WITH_THE_CHART =
-  'with the chart, follow docs/how-to/new-ca.md#if-vaults-certificate-has-already-changed';
+  'with the chart, follow docs/how-to/vault-connection.md#if-vaults-certificate-has-already-changed';
 const TRUST = {
   system: {
     by: "the system's roots",

@@ -149,7 +149,7 @@ async function examineIssuer(
   const keep = setUpAgain(roles, { addedFlags: ' --copy-keys' });
   return it.warning(
     `Vault has a copy of the cluster's keys, although their issuer ${sanitize(issuer)} is outside the cluster. The copy is current, but no pod can log in once the issuer rotates the keys`,
-    advise`let Vault fetch the keys from the issuer (docs/reference/setup.md#signing-keys). If you update the copy yourself at each rotation, ${keep}`,
+    advise`let Vault fetch the keys from the issuer (docs/how-to/vault-connection.md#rotate-the-clusters-signing-keys). If you update the copy yourself at each rotation, ${keep}`,
   );
 }
 

@@ -223,7 +223,7 @@ function givesAccess({ path, capabilities }: Access): boolean {
 function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engines): Remedy {
   const grant = asGrant(rule, engines);
   if (grant === undefined) {
-    return 'no grant can give this. Move the rule to the policy of a role for one app: docs/explanation/logins.md#a-role-for-one-app';
+    return 'no grant can give this. Move the rule to the policy of a role for one app: docs/how-to/named-approles.md#a-role-for-one-app';
   }
   return advise`add this to the grants in the access file, with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles, { needsFile: true })}, restart their pods, and remove the rule`;
 }

@@ -177,11 +177,11 @@ export const REPORTED_BY_PODS = {
   })),
   'ca-expires': row({ ...PLATFORM_WARNING, isForecast: true }, ({ time }) => ({
     message: `a CA in the certificate's chain is valid only until ${time}, and clients reject the certificate after that`,
-    remedy: forPlatform`renew that CA in Vault's PKI engine, and only then replace the certificate (docs/reference/expiry.md)`,
+    remedy: forPlatform`renew that CA in Vault's PKI engine, and only then replace the certificate (docs/how-to/vault-connection.md#expiring-certificates)`,
   })),
   'connection-expires': row({ ...PLATFORM_WARNING, isForecast: true }, ({ time }) => ({
     message: `a certificate for the connection to Vault is valid only until ${time}, and the sidecar cannot renew secrets after that`,
-    remedy: forPlatform`renew it, and recreate the pod if Vault's CA is in the pod's spec (docs/reference/expiry.md)`,
+    remedy: forPlatform`renew it, and recreate the pod if Vault's CA is in the pod's spec (docs/how-to/vault-connection.md#expiring-certificates)`,
   })),
   'restart-postponed': row(PLATFORM_NOTICE, ({ time }) => ({
     message: `the secret has changed, and the app keeps the old value until its restart at about ${time}`,

@@ -47,7 +47,7 @@ export function loadOptions(
   }
   if (options.remove && options.output === 'terraform') {
     throw new SetupError(
-      '--remove prints a script, and the output is terraform. Let Terraform remove what it has created, as in docs/reference/terraform.md#remove-everything',
+      '--remove prints a script, and the output is terraform. Let Terraform remove what it has created, as in docs/how-to/terraform.md#remove-everything',
     );
   }
   return withShortPaths(options);

@@ -102,7 +102,7 @@ export function readGrantedPath(text: string): string | InvalidValue {
       {
         text,
         remedy:
-          'remove it, and give the app a role of its own (docs/explanation/logins.md#a-role-for-one-app)',
+          'remove it, and give the app a role of its own (docs/how-to/named-approles.md#a-role-for-one-app)',
       },
     );
   }

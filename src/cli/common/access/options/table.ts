@@ -109,7 +109,7 @@ export const OPTIONS = {
     type: types.clusters,
     help: 'the clusters with which this one shares its folders on purpose',
     reference:
-      'The clusters with which this cluster intentionally [shares its folders](../how-to/second-cluster.md)',
+      'The clusters with which this cluster intentionally [shares its folders](../how-to/access.md#add-a-second-cluster-to-the-same-vault)',
     key: { example: '[prod-eu, prod-us]' },
   }),
   cluster: option({
@@ -156,7 +156,7 @@ export const OPTIONS = {
     type: types.onOrOff,
     help: "copy the cluster's public signing keys to Vault instead of using OIDC discovery",
     reference:
-      "Gives Vault [a copy of the cluster's signing keys](../how-to/cluster-keys.md), instead of OIDC discovery",
+      "Gives Vault [a copy of the cluster's signing keys](../how-to/vault-connection.md#rotate-the-clusters-signing-keys), instead of OIDC discovery",
     flag: { later: 'guarded' },
     key: { example: 'true' },
   }),

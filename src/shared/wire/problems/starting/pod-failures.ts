@@ -42,7 +42,7 @@ export const SEALED: Words = {
 };
 
 /** A pod keeps the CA and the server name that it was created with. */
-export const CERTIFICATE_REMEDY = forPlatform`correct Vault's certificate; or correct the configured CA or server name, and then replace the pod (docs/how-to/new-ca.md#if-vaults-certificate-has-already-changed)`;
+export const CERTIFICATE_REMEDY = forPlatform`correct Vault's certificate; or correct the configured CA or server name, and then replace the pod (docs/how-to/vault-connection.md#if-vaults-certificate-has-already-changed)`;
 
 const NO_SECRETS = 'the pod cannot get its secrets';
 const NO_VAULT: Wording = {
@@ -161,7 +161,7 @@ function reported(
 const NO_SHARED_RULE = forApp`move the secret to the namespace's folder or see docs/how-to/access.md, and add no rule to the policy that all namespaces share`;
 
 /** For a path that no grant can allow. Such a role gets neither the namespace's folder nor its grants. */
-const ROLE_FOR_ONE_APP = forVaultAdmin`have a Vault administrator create the app's role, with a policy for all of the pod's secrets, and name the role in the annotation vault-approle (docs/explanation/logins.md#a-role-for-one-app); add no rule to the policy that all namespaces share`;
+const ROLE_FOR_ONE_APP = forVaultAdmin`have a Vault administrator create the app's role, with a policy for all of the pod's secrets, and name the role in the annotation vault-approle (docs/how-to/named-approles.md#a-role-for-one-app); add no rule to the policy that all namespaces share`;
 
 function explainReport(report: Report, circumstances: Circumstances, usual: Wording): Words {
   const { text, cause } = report;

@@ -9,7 +9,7 @@ import {
   SetupError,
 } from '../../../../../src/cli/common/access/options/options.ts';
 import { setupPolicies } from '../../../../../src/cli/common/access/policies.ts';
-import { blocksIn, linesIn } from '../../../../support/docs/markdown.ts';
+import { blocksIn } from '../../../../support/docs/markdown.ts';
 
 const read = (path: string) =>
   readFileSync(new URL(`../../../../../${path}`, import.meta.url), 'utf8');
@@ -190,14 +190,11 @@ for (const [text, says] of MISTAKES) {
   });
 }
 
-const page = ['access', 'terraform', 'vault-connection']
-  .map((name) => read(`docs/how-to/${name}.md`))
-  .concat(read('docs/reference/setup.md'))
-  .join('');
+const page = read('docs/how-to/access.md') + read('docs/how-to/terraform.md');
 
 test('setup and the JSON schema accept the files of the guide, and the schema refuses mistakes', () => {
   const schema = fromJSONSchema(JSON.parse(read('docs/access.schema.json')));
-  const files = blocksIn(page, 'yaml').filter((block) => !block.startsWith('annotations:'));
+  const files = blocksIn(page, 'yaml').filter((block) => block.startsWith('# access.yaml'));
   assert.ok(files.length > 1);
   for (const file of files) {
     assert.equal(load(file).grants?.length ?? 0, parse(file).grants?.length ?? 0);
@@ -213,9 +210,12 @@ test('setup and the JSON schema accept the files of the guide, and the schema re
   }
 });
 
-test('the guide shows a real message', () => {
+test('a grant with data/ after the mount is refused at its position', () => {
   const file = '\n\ngrants:\n  - namespaces: [shop]\n    read: [secret/data/shared/mail]';
-  assert.deepEqual(linesIn(page, 'text'), [refusal(file)]);
+  assert.equal(
+    refusal(file),
+    'access.yaml:5:12: grants[0].read[0]: "secret/data/shared/mail" has data/ after the mount, which setup adds by itself; write `secret/shared/mail`, or `secret/data/data/shared/mail` if the folder is really called data',
+  );
 });
 
 test('share-folders-with takes only the names of clusters', () => {

@@ -205,7 +205,7 @@ for (const [tls, says] of [
 test("Vault's CA gets a warning before it expires, until the bundle has its successor", async () => {
   assert.match(
     await found({}, 'caCert: old.pem'),
-    /warning vault.certificate: its CA "test CA" expires in .*new-ca.md/,
+    /warning vault.certificate: its CA "test CA" expires in .*vault-connection.md/,
   );
   assert.doesNotMatch(await found({}, 'caCert: both.pem'), /warning|failed/);
 });

@@ -177,7 +177,7 @@ test('an Event about Vault’s certificate leads to its guide, and not to Networ
     { kind: 'init-waiting', pod: POD, failure } as const,
   ]) {
     const event = eventForReport(report);
-    assert.match(event?.message ?? '', /replace the pod \(docs\/how-to\/new-ca\.md/);
+    assert.match(event?.message ?? '', /replace the pod \(docs\/how-to\/vault-connection\.md/);
     assert.doesNotMatch(event?.message ?? '', /NetworkPolicy/);
   }
 });
