@@ -54,10 +54,10 @@ export function wrongValue(team: Team): void {
 
   test('the guide’s command repairs it', async () => {
     assert.match(
-      await developer.types(guide('how-to/wrong-value', 'Find the wrong version')),
+      await developer.types(guide('how-to/rollouts', 'Find the wrong version')),
       /VaultRolloutStuck/,
     );
-    await developer.types(guide('how-to/wrong-value', 'Correct the value'));
+    await developer.types(guide('how-to/rollouts', 'Correct the value'));
     await allServe(team, 'first', 3);
     await team.event('web', /VaultRolloutStarted.*version 4/);
   });
@@ -76,7 +76,7 @@ export function onlyPod(team: Team): void {
     await team.event('web', /VaultRolloutStuck.*version 3/);
     assert.deepEqual(await serving(team), []);
 
-    await developer.types(guide('how-to/wrong-value', 'Correct the value'));
+    await developer.types(guide('how-to/rollouts', 'Correct the value'));
     const pod = await eventually('it serves again', async () => (await serving(team))[0], 180_000);
     assert.equal((await environmentOf(pod)).API_KEY, 'first');
     await team.event('web', /VaultPodReplaced/);

@@ -14,11 +14,15 @@ const OWN_INIT_CONTAINER = ['native-sidecar.yaml', 'secrets-as-files.yaml', 'vau
 const REST_OF_CHART = ['Chart.yaml', 'values.yaml', 'templates/deployment.yaml'].map(
   (file) => `migration-hook/${file}`,
 );
-/** The guide links to these, and e2e/long/recipes/files.ts runs them. */
+/** The guides link to these, and the tests in e2e/long/recipes run them. */
 const LINKED = [
   'spring-boot.yaml',
   'one-file.yaml',
   'all-fields.yaml',
+  'change-freeze/kustomization.yaml',
+  'migration-hook/templates/migrate.yaml',
+  'migration.yaml',
+  'mysql.sql',
   ...['kustomization', 'deployment', 'feed'].map((name) => `generated-configmap/${name}.yaml`),
 ];
 

@@ -12,7 +12,6 @@ import { withAdmittedPod } from '../docs/admitted-pod.ts';
 import { withAnnotationTables } from '../docs/annotations.ts';
 import { withCommands } from '../docs/commands.ts';
 import { withGeneratedParts } from '../docs/configuration.ts';
-import { withDisruptionRules } from '../docs/disruption-rules.ts';
 import { withEventTables } from '../docs/events.ts';
 import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
@@ -90,7 +89,6 @@ export const GENERATORS: readonly Generator[] = [
   { files: 'docs/reference/commands.md', rewrite: withCommands },
   { files: 'docs/reference/configuration.md', rewrite: withGeneratedParts },
   { files: 'docs/reference/events.md', rewrite: withEventTables },
-  { files: 'docs/reference/healing.md', rewrite: withDisruptionRules },
   { files: 'docs/reference/metrics.md', rewrite: withMetricsTable },
   { files: 'docs/reference/setup.md', rewrite: withSetupKeys },
   // No line of it is written by hand, but reviewers should see its diff.

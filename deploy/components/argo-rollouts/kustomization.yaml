@@ -1,4 +1,4 @@
-# Lets the controllers start rollouts of Argo Rollouts too: docs/reference/argo-rollouts.md. List it after the component rollouts.
+# Lets the controllers start rollouts of Argo Rollouts too: docs/how-to/rollouts.md#argo-rollouts. List it after the component rollouts.
 # kubectl goes on after an error, and would grant the right even if its guard is refused. So apply the guard first:
 #   kubectl apply -k overlay -l app.kubernetes.io/component=rollouts-guard && kubectl apply -k overlay
 apiVersion: kustomize.config.k8s.io/v1alpha1

@@ -198,7 +198,7 @@ status:
   # Port of the status page, on the pod's loopback address only. Set to 0 to disable the page.
   port: 9180
 
-# The tokens of the pods: docs/explanation/tokens.md.
+# The tokens of the pods: docs/explanation/how-it-works.md#token-renewal-and-revocation.
 tokens:
   # Renew each token while its pod is running, and revoke it afterwards. Recommended. Requires three additional rules in the
   # controllers' Vault policy.

@@ -147,7 +147,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
       reader.types(guide('how-to/upgrading', 'Remove the chart')),
       deleteNamespaces('shop', 'monitoring'),
     ]);
-    await reader.types(guide('reference/rollouts', 'Remove the guard'));
+    await reader.types(guide('how-to/rollouts', 'Remove the guard'));
     await removeMonitoring();
     await nothingLeft(cluster);
   });

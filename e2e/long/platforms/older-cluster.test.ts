@@ -82,7 +82,7 @@ describe('on Kubernetes 1.34, with Helm 3', () => {
     await app.put('typo');
     await app.event(/VaultRolloutStuck .*api .*version 3/);
     await app.serves('second', 1, 1);
-    const [undo = ''] = blocksIn(passage(guide('how-to/wrong-value', 'Correct the value')), 'sh');
+    const [undo = ''] = blocksIn(passage(guide('how-to/rollouts', 'Correct the value')), 'sh');
     await reader.typed(undo.replace('/shop/', '/orchard/'));
     await app.serves('second');
     assert.equal(await app.generation(), 4);

@@ -13,7 +13,15 @@ import { postgresVariables } from '../../support/postgres-variables.ts';
 import { passage, type Reader } from '../../support/reader.ts';
 import { environmentOf, guide, readyPod } from '../../support/shop.ts';
 import { busyboxShell, loadStandIn, withLibraries } from '../../support/stand-in-images.ts';
-import { checkOf, developerOf, follow, readerIn, soon, soonPrints } from './developer.ts';
+import {
+  checkOf,
+  developerOf,
+  follow,
+  readerIn,
+  savesExample,
+  soon,
+  soonPrints,
+} from './developer.ts';
 
 export const ON_MARIADB = 'store';
 
@@ -56,6 +64,7 @@ export async function initContainer(developer: Reader, postgres: Postgres): Prom
   const recipe = guide('how-to/database', 'Run a migration in an init container');
   const release = (sql: string): Promise<string> =>
     developer.typed(`sed "s/CREATE TABLE[^']*/${sql}/" migration.yaml | kubectl apply -f -`);
+  savesExample(developer, 'migration.yaml');
   await follow(developer, recipe);
   await assertOwnedByShop(postgres, 'stock');
 
@@ -108,6 +117,7 @@ export async function mariaDb(admin: Reader): Promise<void> {
   reader.exports(database.variables);
   // PostgreSQL already uses the engine.
   reader.substitutes(/^vault secrets enable database\n/m, '');
+  savesExample(reader, 'mysql.sql');
   await reader.types(guide('how-to/database', 'MySQL or MariaDB'));
 
   const developer = await developerOf(ON_MARIADB, admin);

@@ -45,3 +45,8 @@ export function soonPrints(reader: Reader, command: string, text: string): Promi
     (await reader.typed(command)).includes(text),
   );
 }
+
+/** Saves a file of deploy/examples to which a page links, under the same name. */
+export function savesExample(reader: Reader, name: string): void {
+  reader.writes(name, passage({ page: `deploy/examples/${name}` }));
+}

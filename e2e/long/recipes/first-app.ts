@@ -7,7 +7,7 @@ import { quoting } from '../../../test/support/quoting.ts';
 import { eventsIn } from '../../support/events.ts';
 import { passage, type Reader } from '../../support/reader.ts';
 import { environmentOf, guide, readyPod } from '../../support/shop.ts';
-import { soon } from './developer.ts';
+import { savesExample, soon } from './developer.ts';
 
 export const NEWCOMERS = 'newcomers';
 const OWN_SETTINGS = String.raw`kubectl get deployments keeps-true keeps-false -o jsonpath='{.items[*].metadata.annotations.pod\.boostport\.com/vault-keep-pods}'`;
@@ -35,7 +35,7 @@ export async function changeFreeze(developer: Reader): Promise<void> {
   done`);
   await holdsBack(developer, 3, freeze, thaw);
 
-  developer.saves(recipe);
+  savesExample(developer, 'change-freeze/kustomization.yaml');
   const apply = (components: string): string =>
     `echo '{ resources: [web.yaml, true.yaml, false.yaml], components: [${components}] }' > kustomization.yaml; kubectl apply -k .`;
   await holdsBack(developer, 4, apply('change-freeze'), apply(''));

@@ -173,7 +173,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
     const livenessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
     reader.writes('web.yaml', manifestOf(shownIn(EACH_POD), { livenessProbe }));
-    await reader.types(guide('how-to/static-role', 'Create the role, and switch the app to it'));
+    await reader.types(guide('how-to/database', 'Use one fixed database user'));
     const pod = await readyPod();
     const first = await environmentOf(pod);
     await logIn(first);

@@ -1,7 +1,10 @@
 /**
  * The one table that decides whether a pod may be stopped: by a deletion, or by a rollout that stops a pod before its
  * replacement is ready. The first rule that applies gives the reason, and holds.ts has the advice for each. A rule applies to
- * every case unless its row says why not. `make generate` copies the texts into docs/reference/healing.md.
+ * every case unless its row says why not.
+ *
+ * If the request for a rule's `needs` fails, a deletion waits. A rollout waits for quotas, budgets and the consistent read,
+ * but goes on if the admission policy can't be probed, unless the previous probe held it.
  */
 
 import { formatTime } from '../../shared/base/duration.ts';
@@ -20,13 +23,12 @@ export type Case = Cause | 'rollout' | 'paced-rollout' | 'planned-rotation' | 'd
 
 export interface Rule {
   /** A rule that waits for another pod gives `in-progress` at first. */
-  readonly reasons: readonly Hold['reason'][];
-  readonly when: string;
   readonly test: (disruption: Disruption) => Maybe<Hold>;
   /** Until this has been fetched, the pod is kept. */
   readonly needs?: keyof Limits;
   /** Such a pod is passed over, so it holds up no other. */
   readonly isAboutPod?: true;
+  /** The cases in which the rule is skipped, each with the reason. */
   readonly except?: Readonly<Partial<Record<Case, string>>>;
 }
 
@@ -40,24 +42,23 @@ const NEVER_STARTED = 'its app has never started';
 const IS_THE_REPAIR = 'the deletion repairs the pod that is down';
 const LIKE_A_RELEASE = 'the update must also reach a workload with one replica, as a release does';
 
+/** The comment on each rule says when it keeps a pod. */
 export const RULES: readonly Rule[] = [
+  // It is owned by an operator, or has no owner.
   {
-    reasons: ['not-recreated'],
-    when: 'It is owned by an operator, or has no owner',
     test: ({ pod }) => !recreatesPods(pod.owner) && { reason: 'not-recreated' },
     isAboutPod: true,
   },
+  // It belongs to a Job, and has started.
   {
-    reasons: ['job-started'],
-    when: 'It belongs to a Job, and has started',
     test: ({ pod: { owner, missed } }) =>
       kindOf(owner).runsToCompletion && missed?.started !== 'nothing' && { reason: 'job-started' },
     isAboutPod: true,
     except: { obsolete: NEVER_STARTED },
   },
+  // A newer pod's secret expires at the same time, as when a CA is about to expire; or the secret's lifetime is under a
+  // minute.
   {
-    reasons: ['same-end', 'too-short'],
-    when: "A newer pod's secret expires at the same time, as when a CA is about to expire; or the secret's lifetime is under a minute",
     test: ({ plan, life }) =>
       plan?.hasFixedEnd
         ? { reason: 'same-end' }
@@ -65,97 +66,83 @@ export const RULES: readonly Rule[] = [
     isAboutPod: true,
     except: { rollout: 'a secret with a short lifetime never starts a rollout' },
   },
+  // Its replacement would run a different release, for example with `OnDelete` or an ordinal below a raised partition; or
+  // would read a secret version that is deleted or has failed.
   {
-    reasons: ['other-release', 'bad-version'],
-    when: 'Its replacement would run a different release, for example with `OnDelete` or an ordinal below a raised partition; or would read a secret version that is deleted or has failed',
     test: replacementWouldDiffer,
     isAboutPod: true,
     except: { rollout: ALWAYS_CHECKED },
   },
+  // Its workload is exempt.
   {
-    reasons: ['exempt'],
-    when: 'Its workload is [exempt](#exempt-a-workload)',
     test: ({ facts }) => facts?.blockedBy === 'exempt' && { reason: 'exempt' },
   },
+  // Velero is restoring its volumes.
   {
-    reasons: ['restoring'],
-    when: 'Velero is [restoring its volumes](../how-to/restore.md#2-restore-the-apps)',
     test: others.volumesAreBeingRestored,
   },
+  // The admission policy has missed the replacement of a deleted pod. A new leader tries once more.
   {
-    reasons: ['missed-again'],
-    when: 'The admission policy has missed the replacement of a deleted pod. A new leader tries once more',
     test: ({ history }) => history?.isMissedAgain && { reason: 'missed-again' },
     except: { rollout: 'each change starts only one rollout' },
   },
+  // It is under 10 minutes old and its lease was revoked, and 20 such pods have already been deleted.
   {
-    reasons: ['too-often'],
-    when: 'It is under 10 minutes old and its lease was revoked, and 20 such pods have already been deleted',
     test: ({ history }) => history?.isThrottled && { reason: 'too-often' },
     except: { rollout: 'rollouts have a rate limit of their own' },
   },
+  // It is the only pod of a Deployment with `Recreate`, and its app has started, so the app would run twice.
   {
-    reasons: ['recreate'],
-    when: 'It is the only pod of a Deployment with `Recreate`, and its app has started, so the app would run twice',
     test: ({ pod, facts }) =>
       facts?.neverRunsTwice && (pod.missed?.started ?? 'app') === 'app' && { reason: 'recreate' },
     except: { rollout: 'a rollout stops the old pod first', obsolete: NEVER_STARTED },
   },
+  // The most recently deleted pod has no replacement yet.
   {
-    reasons: ['in-progress', 'no-replacement'],
-    when: 'The most recently deleted pod has no replacement yet',
     test: others.lastDeletionIsUnreplaced,
     except: { rollout: KUBERNETES_WAITS },
   },
+  // A newer pod can't get its secrets.
   {
-    reasons: ['no-secrets'],
-    when: "A newer pod can't get its secrets",
     test: others.newPodLacksSecrets,
     except: { rollout: KUBERNETES_WAITS, obsolete: 'the newer pod may be obsolete too' },
   },
+  // The API server rejects the workload's new pods.
   {
-    reasons: ['pod-refused'],
-    when: "The API server rejects the workload's new pods",
     test: others.newPodsAreRefused,
   },
+  // A newer pod isn't ready.
   {
-    reasons: ['not-ready'],
-    when: "A newer pod isn't ready",
     test: others.newPodIsNotReady,
     except: {
       rollout: KUBERNETES_WAITS,
       down: 'the pods may depend on each other to become ready',
     },
   },
+  // Another member of its StatefulSet is down, or its workload is missing a replica.
   {
-    reasons: ['not-ready', 'no-replacement'],
-    when: 'Another member of its StatefulSet is down, or its workload is missing a replica',
     test: (disruption) => others.memberIsDown(disruption) || others.replicaIsMissing(disruption),
     except: { 'paced-rollout': KUBERNETES_WAITS, down: COSTS_NOTHING, correction: IS_THE_REPAIR },
   },
+  // Its Job has no retries left.
   {
-    reasons: ['last-attempt'],
-    when: 'Its Job has no retries left',
     test: ({ facts }) => facts?.isLastAttempt && { reason: 'last-attempt' },
   },
+  // The controllers can't use Vault.
   {
-    reasons: ['no-vault'],
-    when: "The controllers can't use Vault",
     needs: 'hasVault',
     test: ({ limits }) => !limits.hasVault && { reason: 'no-vault' },
     except: { rollout: 'every rollout checks Vault just before it starts' },
   },
+  // The leader has no current copy of the workload, or a request that one of these rules depends on has failed.
   {
-    reasons: ['not-checked', 'changed', 'refused'],
-    when: 'The leader has no current copy of the workload, or a request that one of these rules depends on has failed',
     test: ({ plan, facts }) =>
       facts
         ? (plan?.generation ?? facts.generation) !== facts.generation && { reason: 'changed' }
         : { reason: 'not-checked' },
   },
+  // Vault no longer has a version that the pod's paths specify, or doesn't respond to that check.
   {
-    reasons: ['bad-version', 'no-vault'],
-    when: "Vault no longer has [a version that the pod's paths specify](rollouts.md#named-versions), or doesn't respond to that check",
     needs: 'namedVersions',
     test: ({ limits: { namedVersions } }) =>
       namedVersions !== 'readable' && {
@@ -163,45 +150,40 @@ export const RULES: readonly Rule[] = [
       },
     except: { rollout: ALWAYS_CHECKED },
   },
+  // Its replacement requires the admission policy, which is not in effect.
   {
-    reasons: ['no-policy'],
-    when: 'Its replacement requires the admission policy, which is not in effect',
     needs: 'lacksPolicy',
     test: ({ limits }) => limits.lacksPolicy && { reason: 'no-policy' },
   },
+  // Its replacement would get a different Vault address from the one in the leader's own release.
   {
-    reasons: ['other-address'],
-    when: "Its replacement would get [a different Vault address](#a-wrong-vault-address) from the one in the leader's own release",
     needs: 'otherAddress',
     test: ({ limits: { otherAddress: detail } }) =>
       typeof detail === 'string' && { reason: 'other-address', detail },
     except: { rollout: ALWAYS_CHECKED },
   },
+  // The namespace's newest pod can't run the init image that the replacement would get.
   {
-    reasons: ['no-init-image'],
-    when: "The namespace's newest pod [can't run the init image](#a-missing-init-image) that the replacement would get",
     needs: 'podWithBadInitImage',
     test: ({ limits: { podWithBadInitImage: subject } }) =>
       typeof subject === 'string' && { reason: 'no-init-image', subject },
     except: { obsolete: 'its replacement shows whether the corrected image works' },
   },
+  // Its DaemonSet doesn't tolerate a `NoSchedule` taint of its node.
   {
-    reasons: ['tainted-node'],
-    when: "Its DaemonSet doesn't tolerate a `NoSchedule` taint of its node",
     needs: 'isNodeTainted',
     test: ({ limits }) => limits.isNodeTainted && { reason: 'tainted-node' },
     except: { rollout: 'one tainted node would block the update of all other nodes' },
   },
+  // A ResourceQuota that covers the pod is exceeded, for any resource that the pod requests. For a missed pod whose app has
+  // started, it is enough that the quota for CPU or memory is full.
   {
-    reasons: ['over-quota'],
-    when: 'A ResourceQuota that covers the pod is exceeded, for any resource that the pod requests. For a missed pod whose app has started, it is enough that the quota for CPU or memory is full',
     needs: 'exceededQuotas',
     test: ({ limits: { exceededQuotas: [subject] = [] } }) =>
       subject !== undefined && { reason: 'over-quota', subject },
   },
+  // A PodDisruptionBudget doesn't allow the disruption.
   {
-    reasons: ['budget'],
-    when: "A PodDisruptionBudget doesn't allow the disruption",
     needs: 'budgets',
     test: exceedsBudget,
     except: {
@@ -212,23 +194,20 @@ export const RULES: readonly Rule[] = [
       expired: 'the outage would be permanent',
     },
   },
+  // The guard is not in effect.
   {
-    reasons: ['unguarded'],
-    when: '[The guard](#the-guard) is not in effect',
     needs: 'isGuarded',
     test: ({ limits }) => !limits.isGuarded && { reason: 'unguarded' },
     except: { rollout: 'rollouts have a guard of their own' },
   },
+  // It is the last working pod.
   // The rules about time come last, so that any other reason is reported while there is time to act.
   {
-    reasons: ['last-replica', 'last-call', 'last-pod'],
-    when: 'It is [the last working pod](#the-last-pod)',
     test: stopsLastPod,
     except: { change: LIKE_A_RELEASE, correction: LIKE_A_RELEASE },
   },
+  // Its secret is not yet close to expiry.
   {
-    reasons: ['later'],
-    when: 'Its secret [is not yet close to expiry](#expiring-pods)',
     test: ({ plan: { replaceAt = 0 } = {}, now }) =>
       now < replaceAt && { reason: 'later', detail: formatTime(replaceAt) },
     except: {
@@ -237,10 +216,9 @@ export const RULES: readonly Rule[] = [
       down: COSTS_NOTHING,
     },
   },
-  // Only this one follows them, because its answer is valid for just a moment.
+  // The leader's watch is behind, or a consistent read shows a change of the workload's pods that the watch hasn't
+  // delivered. Only this rule follows those about time, because its answer is valid for just a moment.
   {
-    reasons: ['stale-watch'],
-    when: "The leader's watch is [behind](../explanation/elections.md#when-an-api-server-fails), or a consistent read shows a change of the workload's pods that the watch hasn't delivered",
     needs: 'arePodsConfirmed',
     test: ({ limits }) => !limits.arePodsConfirmed && { reason: 'stale-watch' },
     except: { rollout: ALWAYS_CHECKED },

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { REMEDIES } from '../../../src/controller/disruption/holds.ts';
-import { RULES } from '../../../src/controller/disruption/rules.ts';
+import { sectionOf } from '../../support/docs/markdown.ts';
 
-test('the table of rules, and so the manual, names each reason to keep a pod', () => {
-  assert.deepEqual(
-    new Set(RULES.flatMap(({ reasons }) => reasons)),
-    new Set(Object.keys(REMEDIES)),
-  );
+test('the manual has one remedy for each reason to keep a pod', () => {
+  const page = readFileSync(new URL('../../../docs/reference/healing.md', import.meta.url), 'utf8');
+  const firstCells = sectionOf(page, 'When a pod is kept').match(/^\| `[^|]*/gm) ?? [];
+  const reasons = firstCells.join(' ').match(/[a-z-]+/g) ?? [];
+  assert.deepEqual(reasons.toSorted(), Object.keys(REMEDIES).toSorted());
 });

@@ -10,8 +10,8 @@ import { REVIEW_RBAC_RULE } from '../../../shared/kube/writer-access.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { RECORDS_RBAC_RULE } from '../records-api.ts';
 
-export const GUARD_GUIDE = 'docs/explanation/rollouts.md#the-guard';
-const ARGO_GUIDE = 'docs/reference/argo-rollouts.md';
+export const GUARD_GUIDE = 'docs/how-to/rollouts.md#the-guard';
+const ARGO_GUIDE = 'docs/how-to/rollouts.md#argo-rollouts';
 
 export function explainRefusedPatch(error: KubeError, owner: Owner): Explanation {
   // The chart grants the right to Rollouts only if their CRD exists, and Argo may have been installed after it.

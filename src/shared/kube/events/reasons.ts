@@ -69,7 +69,7 @@ const TABLE = {
     type: 'Warning',
     object: 'workload',
     meaning:
-      'A new pod [keeps crashing](../how-to/wrong-value.md), or there has been no progress for 10 minutes',
+      'A new pod [keeps crashing](../how-to/rollouts.md#undo-a-wrong-value), or there has been no progress for 10 minutes',
   },
   VaultRolloutBlocked: {
     type: 'Warning',

@@ -277,9 +277,9 @@ test('the table notices the loss of any rule, and of any exception', () => {
         except: Object.fromEntries(exceptions.filter(([one]) => one !== name)),
       });
     return [
-      ...(isNoticed(RULES.toSpliced(at, 1)) ? [] : [rule.when]),
+      ...(isNoticed(RULES.toSpliced(at, 1)) ? [] : [String(rule.test)]),
       ...exceptions.flatMap(([name]) =>
-        isNoticed(without(name)) ? [] : `${rule.when}: except ${name}`,
+        isNoticed(without(name)) ? [] : `${rule.test}: except ${name}`,
       ),
     ];
   });

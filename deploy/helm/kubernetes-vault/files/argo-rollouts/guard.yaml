@@ -1,4 +1,4 @@
-# Like ../rollouts/guard.yaml, for Argo Rollouts: docs/reference/argo-rollouts.md. It is a policy of its own, because an
+# Like ../rollouts/guard.yaml, for Argo Rollouts: docs/how-to/rollouts.md#argo-rollouts. It is a policy of its own, because an
 # upgrade can wait for a new policy before it grants the right, but not for a change of an existing one.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

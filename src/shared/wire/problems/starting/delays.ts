@@ -130,7 +130,7 @@ export const DELAYS = {
           message: `the init container ended with exit code ${exitCode}`,
           remedy:
             exitCode === EXIT_BY_SIGKILL
-              ? forApp`see the pod's other Events for why it was killed; if it has failed its liveness probe, the kubelet restarts it, and if that recurs, check its CPU limit (docs/explanation/tokens.md#when-the-sidecar-hangs)`
+              ? forApp`see the pod's other Events for why it was killed; if it has failed its liveness probe, the kubelet restarts it, and if that recurs, check its CPU limit (docs/explanation/how-it-works.md#when-the-sidecar-hangs)`
               : forApp`check the init container's log`,
         },
   ),

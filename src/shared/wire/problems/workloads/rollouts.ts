@@ -173,7 +173,7 @@ export const OUTDATED = {
   ]),
   unguarded: row(PLATFORM, () => [
     'no rollout starts without the guard, the admission policy that limits what the controllers can change',
-    forPlatform`install the guard (docs/reference/rollouts.md#install-the-guard), and run ${runnable('kubernetes-vault doctor')}`,
+    forPlatform`install the guard (docs/how-to/rollouts.md#install-the-guard), and run ${runnable('kubernetes-vault doctor')}`,
   ]),
   'held-back': row(
     APP,
