@@ -11,20 +11,22 @@ const ROOT = join(import.meta.dirname, '../..');
 const SITE = join(ROOT, 'dist/site');
 const ORIGIN = 'http://127.0.0.1';
 const manual = globSync('docs/{start,how-to,reference,explanation}/*.md', { cwd: ROOT });
-const fileOf = (path: string) => join(SITE, path.replace(/\/$/, '/index.html'));
+const fileOf = (path: string) =>
+  join(SITE, path.replace(/\/$/, '/index.html').replace(/\.md$/, '.md.html'));
 
 const browser = await startBrowser();
 after(() => browser.close());
 
-/** Opens a window that gets the site's files without a server, from the root or from below `base`. */
-async function windowOf(width: number, base = '') {
-  const page = await browser.newPage({ baseURL: ORIGIN, viewport: { width, height: 800 } });
+/** Opens a window that gets the site's files without a server. A narrow one is a phone. */
+async function windowOf(width: number) {
+  const viewport = { width, height: 800 };
+  const page = await browser.newPage({ baseURL: ORIGIN, viewport, hasTouch: width < 640 });
   const problems: string[] = [];
   page.on('pageerror', (error) => problems.push(error.message));
   await page.route('**', (route) => {
     const { origin, pathname, href } = new URL(route.request().url());
-    const file = fileOf(pathname.slice(base.length));
-    if (origin === ORIGIN && pathname.startsWith(base) && existsSync(file)) {
+    const file = fileOf(pathname);
+    if (origin === ORIGIN && existsSync(file)) {
       return route.fulfill({ path: file });
     }
     problems.push(`not on the site: ${href}`);
@@ -34,7 +36,7 @@ async function windowOf(width: number, base = '') {
 }
 
 test('every link of every page leads to a file of the site, and to a heading in it', () => {
-  const pages = globSync('**/*.html', { cwd: SITE });
+  const pages = globSync('**/*.html', { cwd: SITE }).filter((page) => !page.includes('.md'));
   assert.ok(pages.length > manual.length);
   const dead = pages.flatMap((page) =>
     [...readFileSync(join(SITE, page), 'utf8').matchAll(/<a [^>]*href="([^"]+)"/g)]
@@ -60,34 +62,79 @@ test('on a phone, no page of the manual is wider than the screen, and none loads
   assert.deepEqual(problems, []);
 });
 
-test('the navigation has every page of the manual', async () => {
-  const { page } = await windowOf(1400);
-  await page.goto('/');
-  assert.equal(
-    await page.locator('.VPSidebar a[href^="/docs/"]').count(),
-    [...manual, 'docs/adr/README.md'].length,
-  );
+test('no table hides a column, and the first example is whole', async () => {
+  const hidden: string[] = [];
+  const overflowing = (
+    all: { scrollWidth: number; parentElement: { clientWidth: number } | null }[],
+  ) => all.filter((one) => one.scrollWidth > (one.parentElement?.clientWidth ?? 0) + 1).length;
+  for (const width of [390, 1280]) {
+    const { page } = await windowOf(width);
+    for (const path of ['CHANGELOG.md', ...manual, 'index.md']) {
+      await page.goto(path.replace(/md$/, 'html'));
+      if ((await page.locator('main table').evaluateAll(overflowing)) > 0)
+        hidden.push(`a table in ${path} at ${width} px`);
+    }
+    if (width > 390 && (await page.locator('main pre').first().evaluateAll(overflowing)) > 0)
+      hidden.push('the first example');
+  }
+  assert.deepEqual(hidden, []);
 });
 
-for (const base of ['', '/a/folder']) {
-  test(`a former address leads to the same heading of the current page, on a site at ${base}/`, async () => {
-    const { page } = await windowOf(1400, base);
-    await page.goto(`${base}/docs/guide/configuration.html#authorization`, { waitUntil: 'commit' });
-    await page.waitForURL(`${ORIGIN}${base}/docs/reference/configuration.html#authorization`);
-    assert.equal(await page.locator('h3#authorization').count(), 1);
+test('a phone shows the copy buttons', async () => {
+  const { page } = await windowOf(390);
+  await page.goto('/', { waitUntil: 'networkidle' });
+  const opacity = "getComputedStyle(document.querySelector('button.copy')).opacity";
+  assert.equal(await page.evaluate(opacity), '1');
+});
+
+test('the navigation has every page of the manual, and none for contributors', async () => {
+  const { page } = await windowOf(1400);
+  await page.goto('/');
+  assert.equal(await page.locator('.VPSidebar a[href^="/docs/"]').count(), manual.length);
+});
+
+test('the page after the installation is the first app', async () => {
+  const { page } = await windowOf(1400);
+  await page.goto('/docs/start/install.html');
+  assert.equal(await page.locator('a.next').getAttribute('href'), '/docs/start/first-app.html');
+});
+
+for (const ending of ['.md', '.md/']) {
+  test(`a printed path that ends in ${ending} shows its page, whose links work`, async () => {
+    const { page, problems } = await windowOf(1400);
+    await page.goto(`/docs/reference/commands${ending}#exit-codes`, { waitUntil: 'networkidle' });
+    assert.equal(page.url(), `${ORIGIN}/docs/reference/commands.html#exit-codes`);
+    assert.equal(await page.locator('h2#exit-codes').count(), 1);
+    await page.locator('main a[href*="setup.html"]').first().click();
+    await page.waitForURL(/\/docs\/reference\/setup\.html/);
+    assert.deepEqual(problems, []);
   });
 }
 
-test('a merged page leads to its section of the current page', async () => {
+test('a linked file is read as UTF-8 without a charset', async () => {
   const { page } = await windowOf(1400);
-  await page.goto('/docs/how-to/raft-key.html', { waitUntil: 'commit' });
-  await page.waitForURL(`${ORIGIN}/docs/how-to/raft.html#rotate-the-raft-key`);
+  await page.goto('/deploy/helm/kubernetes-vault/values.yaml.txt');
+  assert.equal(await page.evaluate('document.characterSet'), 'UTF-8');
 });
 
 for (const [query, wanted] of [
+  ['docs/how-to/rollouts.md', '/docs/how-to/rollouts.html'],
+  ['docs/reference/commands.md#exit-codes', '/docs/reference/commands.html#exit-codes'],
+] as const) {
+  test(`a search for the printed path ${query} finds it first`, async () => {
+    const [first] = await search(query);
+    assert.ok(first?.startsWith(wanted), first);
+  });
+}
+
+for (const [query, wanted] of [
+  ['install', 'start/install'],
+  ['vault-env', 'start/first-app'],
+  ['Init:0/1', 'troubleshooting'],
+  ['examples', 'examples/README'],
   ['VaultSecretFailed', 'troubleshooting'],
-  ['vault-on-change', 'annotations'],
-  ['istio', 'meshes'],
+  ['vault-on-change', 'rollouts'],
+  ['istio', 'network-policies'],
   ['CronJob', 'jobs'],
   ['config file', 'config-file'],
   ['TLS certificate', 'certificates'],
@@ -95,39 +142,30 @@ for (const [query, wanted] of [
   ['AWS credentials', 'aws'],
   ['call Vault token', 'vault-token'],
   ['check CI', 'check-in-ci'],
-  ['second cluster', 'second-cluster'],
-  ['preview environment', 'preview-namespaces'],
-] as const) {
-  test(`a search for ${query} finds ${wanted}, and only pages of the manual`, async () => {
-    const results = await search(query);
-    assert.ok(
-      results.some((link) => link.includes(`/${wanted}.html`)),
-      results.join(' '),
-    );
-    assert.ok(results.every((link) => link.startsWith('/docs/')));
-  });
-}
-
-for (const [query, wanted] of [
+  ['second cluster', 'access'],
+  ['preview environment', 'access'],
+  ['Enterprise namespace', 'vault-connection'],
   ['environment variable', 'start/first-app'],
-  ['permission denied', 'how-to/troubleshooting'],
-  ['authentication', 'explanation/logins'],
+  ['permission denied', 'troubleshooting'],
+  ['authentication', 'named-approles'],
   ['RBAC', 'reference/chart'],
-  ['rotate credentials', 'how-to/database'],
-  ['imagePullSecrets', 'how-to/private-registry'],
-  ['high availability', 'explanation/elections'],
-  ['audit log', 'how-to/audit-log'],
-  ['Vault outage', 'how-to/vault-outage'],
-  ['install CLI', 'how-to/install-cli'],
-  ['resource requests', 'reference/sizing'],
-  ['disable pod deletion', 'reference/healing'],
+  ['rotate credentials', 'database'],
+  ['imagePullSecrets', 'start/install'],
+  ['high availability', 'elections'],
+  ['audit log', 'audit-log'],
+  ['Vault outage', 'vault-outage'],
+  ['install CLI', 'install-cli'],
+  ['resource requests', 'sizing'],
+  ['disable pod deletion', 'healing'],
 ] as const) {
-  test(`a search for ${query} has ${wanted} among its first three results`, async () => {
-    const first = (await search(query)).slice(0, 3);
+  test(`a search for ${query} has ${wanted} among its first three results, and finds only the manual`, async () => {
+    const results = await search(query);
+    const first = results.slice(0, 3);
     assert.ok(
       first.some((link) => link.includes(`/${wanted}.html`)),
       first.join(' '),
     );
+    assert.ok(results.every((link) => /^\/(docs\/(?!adr)|deploy\/examples)/.test(link)));
   });
 }
 
@@ -139,7 +177,11 @@ async function search(query: string): Promise<string[]> {
   await page.getByRole('searchbox').fill(query);
   const results = page.locator('a.result');
   await results.first().waitFor();
-  return await results.evaluateAll((links) => links.map((link) => link.getAttribute('href') ?? ''));
+  const links = await results.evaluateAll((all) =>
+    all.map((one) => one.getAttribute('href') ?? ''),
+  );
+  await page.close();
+  return links;
 }
 
 test('a template in a line of text is shown as it is written', async () => {

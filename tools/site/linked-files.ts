@@ -25,7 +25,8 @@ export class LinkedFiles {
     for (const path of this.#paths) {
       const copy = join(site, `${path}.txt`);
       mkdirSync(dirname(copy), { recursive: true });
-      writeFileSync(copy, this.#textOf(path));
+      // Many web servers send no charset. A browser then needs the byte-order mark to read UTF-8.
+      writeFileSync(copy, `\ufeff${this.#textOf(path)}`);
     }
   }
 

@@ -19,7 +19,7 @@ test('the programs, the chart and the manifests name current pages and headings'
 });
 
 test('the contents list every page once', () => {
-  const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md', 'docs/adr/README.md');
+  const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md');
   const listed = linksOf(read('docs/README.md'))
     .filter((link) => !link.includes('#') && !link.startsWith('../'))
     .map((link) => `docs/${link}`);
