@@ -189,7 +189,7 @@ export function pushTargetOf(
   const unfit = unfitPodIp(ip, allowLoopback);
   if (unfit !== undefined) return ineligible('unfit-ip', `${ip} ${unfit}`);
   // A connection from an address proves less than an answer at its port: the app may be a proxy, and a node's address
-  // is shared. So it counts only from a pod's own address, and where the push is just one of two keys.
+  // is shared. So it counts only from a pod's own address, and where the login also requires its service account.
   const { connectsToControllers, usesNamespaceRole, hostNetwork, ips } = facts;
   return namespaceRoles?.reversePort && connectsToControllers && usesNamespaceRole && !hostNetwork
     ? { ip, port, connectsFrom: ips }
