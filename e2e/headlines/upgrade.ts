@@ -1,4 +1,4 @@
-/** The README's commands and the page on upgrades, while an app and a writer of the last release are running. */
+/** The README's commands, the changelog's steps and the page on upgrades, while an app and a writer of the last release are running. */
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -10,13 +10,15 @@ import { diagnosed } from '../support/diagnostics.ts';
 import { eventually } from '../support/eventually.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { podsOf, readyPods } from '../support/pods.ts';
-import { passage } from '../support/reader.ts';
+import { type Passage, passage } from '../support/reader.ts';
 import { environmentOf, guide } from '../support/shop.ts';
 import { TeamApp } from '../support/team-app.ts';
 import { INSTALL_COMMANDS } from './installation.ts';
 import type { Team } from './team.ts';
 
 const WRITER = 'app.kubernetes.io/name=vault-secrets';
+
+const changelog = (heading: string): Passage => ({ page: 'CHANGELOG.md', heading });
 
 export function upgrade(team: Team): void {
   const { installation, reader, namespace } = team;
@@ -42,7 +44,9 @@ export function upgrade(team: Team): void {
     const pods = async () => (await podsOf(namespace, '')).map(({ metadata }) => metadata.uid);
     const running = await pods();
     const [prepare = '', install = ''] = INSTALL_COMMANDS.split(/^(?=kubernetes-vault apply)/m);
+    assert.equal(commandsIn(passage(changelog('5. Upgrade the controllers'))), install);
     const pushed = await installation.admin.typed(`exec 2>&1\n${prepare}`);
+    assert.match(await reader.types(changelog('2. Check the apps')), /no errors found/);
     const applying = installation.admin.typed(`exec 2>&1\n${install}`);
     const printed = await whileNewPodsAreServed(team, applying);
     t.diagnostic(pushed + printed);
