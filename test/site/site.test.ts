@@ -18,9 +18,14 @@ const browser = await startBrowser();
 after(() => browser.close());
 
 /** Opens a window that gets the site's files without a server. A narrow one is a phone. */
-async function windowOf(width: number) {
+async function windowOf(width: number, javaScriptEnabled = true) {
   const viewport = { width, height: 800 };
-  const page = await browser.newPage({ baseURL: ORIGIN, viewport, hasTouch: width < 640 });
+  const page = await browser.newPage({
+    baseURL: ORIGIN,
+    viewport,
+    hasTouch: width < 640,
+    javaScriptEnabled,
+  });
   const problems: string[] = [];
   page.on('pageerror', (error) => problems.push(error.message));
   await page.route('**', (route) => {
@@ -34,6 +39,10 @@ async function windowOf(width: number) {
   });
   return { page, problems };
 }
+
+const { page: searchPage } = await windowOf(1400);
+await searchPage.goto('/', { waitUntil: 'networkidle' });
+await searchPage.getByRole('button', { name: 'Search' }).click();
 
 test('every link of every page leads to a file of the site, and to a heading in it', () => {
   const pages = globSync('**/*.html', { cwd: SITE }).filter((page) => !page.includes('.md'));
@@ -68,7 +77,7 @@ test('no table hides a column, and the first example is whole', async () => {
     all: { scrollWidth: number; parentElement: { clientWidth: number } | null }[],
   ) => all.filter((one) => one.scrollWidth > (one.parentElement?.clientWidth ?? 0) + 1).length;
   for (const width of [390, 1280]) {
-    const { page } = await windowOf(width);
+    const { page } = await windowOf(width, false);
     for (const path of ['CHANGELOG.md', ...manual, 'index.md']) {
       await page.goto(path.replace(/md$/, 'html'));
       if ((await page.locator('main table').evaluateAll(overflowing)) > 0)
@@ -133,7 +142,7 @@ for (const [query, wanted] of [
   ['Init:0/1', 'troubleshooting'],
   ['examples', 'examples/README'],
   ['VaultSecretFailed', 'troubleshooting'],
-  ['vault-on-change', 'rollouts'],
+  ['vault-on-change', 'annotations'],
   ['istio', 'network-policies'],
   ['CronJob', 'jobs'],
   ['config file', 'config-file'],
@@ -171,17 +180,12 @@ for (const [query, wanted] of [
 
 /** Returns the results' addresses, in their order. */
 async function search(query: string): Promise<string[]> {
-  const { page } = await windowOf(1400);
-  await page.goto('/', { waitUntil: 'networkidle' });
-  await page.getByRole('button', { name: 'Search' }).click();
-  await page.getByRole('searchbox').fill(query);
-  const results = page.locator('a.result');
+  await searchPage.getByRole('searchbox').fill('');
+  const results = searchPage.locator('a.result');
+  await results.first().waitFor({ state: 'detached' });
+  await searchPage.getByRole('searchbox').fill(query);
   await results.first().waitFor();
-  const links = await results.evaluateAll((all) =>
-    all.map((one) => one.getAttribute('href') ?? ''),
-  );
-  await page.close();
-  return links;
+  return await results.evaluateAll((all) => all.map((one) => one.getAttribute('href') ?? ''));
 }
 
 test('a template in a line of text is shown as it is written', async () => {
