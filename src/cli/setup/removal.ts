@@ -40,7 +40,7 @@ export async function planRemoval(
   refuseTerraform(
     all,
     names,
-    'Remove the resources there. See docs/how-to/terraform.md for what to check first.',
+    'Remove the resources there. See docs/how-to/terraform.md#remove-everything for what to check first.',
   );
   const mounts = [names.pods, names.accounts].flatMap((mount) => {
     const found = all.get(mount);

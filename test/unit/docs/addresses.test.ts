@@ -11,9 +11,14 @@ const deadAmong = (addresses: readonly string[]) =>
   addresses.flatMap((address) => deadLink(ROOT, address) ?? []);
 
 test('the programs, the chart and the manifests name current pages and headings', () => {
-  const addresses = filesIn('{src,tools,quick-start}/**/*.ts', 'deploy/**/*.{yaml,yml,tpl,txt,hcl}')
+  const source = filesIn('{src,tools,quick-start}/**/*.ts', 'deploy/**/*.{yaml,yml,tpl,txt,hcl}')
     .filter((file) => !file.includes('node_modules'))
-    .flatMap((file) => read(file).match(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? []);
+    .map(read)
+    .join('\n');
+  // Some messages append a heading to a constant.
+  const pageIn = (constant: string) => new RegExp(`const ${constant} = '(.*)'`).exec(source)?.[1];
+  const expanded = source.replace(/\$\{([A-Z_]+)\}(?=#)/g, (all, name) => pageIn(name) ?? all);
+  const addresses = expanded.match(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? [];
   assert.ok(addresses.length > 50);
   assert.deepEqual(deadAmong(addresses), []);
 });

@@ -97,7 +97,7 @@ async function readCluster(client: KubeClient): Promise<ClusterFacts> {
   const version = await readVersion(client);
   if (isTooOldFor('rollouts', version)) {
     throw new SetupError(
-      `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.rollouts}: use named AppRoles and inject, as in ${OLDER_CLUSTERS_GUIDE}#before-133`,
+      `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.rollouts}: use named AppRoles and inject, as in ${OLDER_CLUSTERS_GUIDE}#before-kubernetes-133`,
     );
   }
   const request = { name: "read the cluster's issuer", path: '/.well-known/openid-configuration' };

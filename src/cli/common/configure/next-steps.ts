@@ -16,7 +16,7 @@ export function clusterLimits(version: string, policyApi: PolicyApi | undefined)
   }
   if (policyApi === 'v1beta1') {
     limits.push(
-      `Kubernetes ${version} serves the admission policies as v1beta1. Keep that API on until you have run helm upgrade on 1.${FIRST_MINOR.policies}: ${OLDER_CLUSTERS_GUIDE}#upgrade-the-cluster`,
+      `Kubernetes ${version} serves the admission policies as v1beta1. Keep that API on until you have run helm upgrade on 1.${FIRST_MINOR.policies}: ${OLDER_CLUSTERS_GUIDE}#switch-to-the-admission-policies-of-kubernetes-136`,
     );
   }
   if (isTooOldFor('variables', version)) {

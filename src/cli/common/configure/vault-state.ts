@@ -115,7 +115,7 @@ export async function requirePermissions(
   throw new Refusal(
     'Your token is missing some of these permissions:',
     ...missing,
-    'docs/reference/setup.md has a policy with the minimum permissions.',
+    'docs/reference/setup.md#permissions-in-vault has a policy with the minimum permissions.',
   );
 }
 

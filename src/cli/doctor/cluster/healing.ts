@@ -18,7 +18,7 @@ export async function examineHealing(
   if (!inPod && command.as === undefined) {
     return [it.skipped('it limits only the controllers: run this without --config, or with --as')];
   }
-  const restore = 'upgrade the chart to restore the guard: docs/reference/healing.md';
+  const restore = 'upgrade the chart to restore the guard: docs/reference/healing.md#the-guard';
   try {
     const { path } = podScope(settings.kubernetes.watch);
     const { items } = await client.json<List<Pod>>({
