@@ -3,7 +3,7 @@ import { commandLine } from './command-line.ts';
 import { commitOf, partsOf, processorOf, SEVERAL_RUNS, scenarioOf } from './document.ts';
 import { largeCluster } from './large-cluster.ts';
 import { manyPodsIn, ONE_POD, podCosts } from './pod-costs.ts';
-import { cell, hasRow, markdown, mediansIn, type Rows } from './rows.ts';
+import { cell, markdown, mediansIn, type Rows } from './rows.ts';
 
 /** A figure of the full report: what the summary calls it, its scenario, and its row there. */
 type Headline = readonly [text: string, scenario: string, row: string];
@@ -17,14 +17,15 @@ const SPEED: readonly Headline[] = [
     'process start → first push',
   ],
   [
-    'Time that the admission policies add to a pod without secrets',
+    'Time to admit a pod without the admission policies',
+    'admission',
+    'without the policies: request → answer',
+  ],
+  [
+    'Time that the policies add to a pod without secrets',
     'admission',
     "a workload's pod: added time",
   ],
-];
-
-/** These are left out if their section is from a commit that didn't measure them. */
-const SPEED_IF_MEASURED: readonly Headline[] = [
   ['Time that they add to a pod with a secret', 'admission', 'a pod with a secret: added time'],
   ['CPU time that this costs the API server', 'admission', 'a pod with a secret: added CPU'],
 ];
@@ -52,11 +53,7 @@ export function summary(report: string): string {
   const origin = head.match(/^>.*/gm) ?? [];
   const measuredAt = (...scenarios: string[]) =>
     head.includes(SEVERAL_RUNS) && scenarios.length > 0 ? commitsOf(scenarios, sections) : '';
-  const measured = SPEED_IF_MEASURED.filter(([, name, row]) => hasRow(tables.get(name) ?? [], row));
-  const speeds = [...SPEED, ...measured].map(([text, scenario, row]) => [
-    text,
-    figure(scenario, row),
-  ]);
+  const speeds = SPEED.map(([text, scenario, row]) => [text, figure(scenario, row)]);
   const failovers = FAILOVERS.map(([text, row]) => [
     text,
     figure('failover', row),
