@@ -88,7 +88,9 @@ export function rollback(team: Team): void {
   test('the app keeps running, and new pods are served meanwhile', async () => {
     const running = await pods();
     const { admin } = team.installation;
-    await whileNewPodsAreServed(team, admin.types(guide('how-to/upgrading', 'Roll back')));
+    const back = guide('how-to/upgrading', 'Roll back');
+    assert.equal(commandsIn(passage(changelog('Roll back to 1.0.0'))), commandsIn(passage(back)));
+    await whileNewPodsAreServed(team, admin.types(back));
     assert.equal(await runningVersion(), FORMER_VERSION);
     assert.deepEqual(await pods(), running);
   });

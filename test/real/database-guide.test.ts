@@ -114,7 +114,7 @@ for (const way of ['a superuser', '-force']) {
     await writeAs(later);
 
     if (way === '-force') {
-      await type(commandsIn(advice).replace('creds/shop', 'creds/shop.web'));
+      await type(commandsIn(advice));
     } else {
       const sql = /```sql\n(.*)/.exec(advice)?.[1] ?? assert.fail();
       await database.run(sql.replaceAll('v-…', stuck.username), 'template1');

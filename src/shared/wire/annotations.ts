@@ -150,7 +150,7 @@ const TABLE = {
   keepPods: {
     name: 'vault-keep-pods',
     topic: 'changes',
-    value: '`"true"`, or `freeze` for a change freeze',
+    value: '`"true"`, `freeze` for a change freeze, or `"false"`',
     effect:
       'When set on the workload itself, [prevents the controllers](healing.md#exempt-a-workload) from deleting its pods or rolling it out',
     worksWithInjector: true,

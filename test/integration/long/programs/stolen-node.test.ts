@@ -41,7 +41,7 @@ await administrator.types(`vault secrets enable pki
 
 function follow(heading: string): Promise<string> {
   const commands = commandsIn(sectionOf(PAGE, heading));
-  return administrator.types(commands.replace('database/creds/', 'pki/issue/'));
+  return administrator.types(commands.replace('database/creds/shop.web', 'pki/issue/shop'));
 }
 
 const isRevoked = (token: string) =>
