@@ -279,7 +279,7 @@ test('the table notices the loss of any rule, and of any exception', () => {
     return [
       ...(isNoticed(RULES.toSpliced(at, 1)) ? [] : [String(rule.test)]),
       ...exceptions.flatMap(([name]) =>
-        isNoticed(without(name)) ? [] : `${rule.test}: except ${name}`,
+        isNoticed(without(name)) ? [] : `${String(rule.test)}: except ${name}`,
       ),
     ];
   });
