@@ -46,13 +46,15 @@ const ROLLOUT = podAskingFor({
 const RELEASE = `kubernetes-vault '${CHART}' -n kubernetes-vault -f values.setup.yaml`;
 const INSTALL = `helm upgrade --install ${RELEASE} --create-namespace`;
 
-const vault = await startOpenBao({ tls: true });
-after(() => vault[Symbol.asyncDispose]());
-await kvOn(vault);
+const vaults = new AsyncDisposableStack();
+after(() => vaults.disposeAsync());
 
 /** Someone with the command line, kubectl and Helm, in a cluster that has the namespace `shop`. */
 async function userOf(plane: ControlPlane, cluster: string, helm: 'helm' | 'older-helm') {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
+  // In one Vault, the clusters' folders would overlap.
+  const vault = vaults.use(await startOpenBao({ tls: true }));
+  await kvOn(vault);
   const user = new Administrator(vault, 'vault', plane.laptop());
   symlinkSync(findBinary(helm), user.folder.file('bin/helm'));
   symlinkSync(findBinary('kubectl'), user.folder.file('bin/kubectl'));
