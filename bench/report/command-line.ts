@@ -11,12 +11,8 @@ export const COLUMNS = {
 /** A row's label is "command, input, distance (baseline)". A command that doesn't use Vault has no distance. */
 const LABEL = /^(.*?), (.*?)(?:, (?:near|far))? \((.*)\)$/;
 
-/** Has each command's last row, which is its hardest case. Empty if the full report lacks the scenario. */
-export function commandLine(
-  rows: Rows | undefined,
-  measuredAt: (scenario: string) => string,
-): string {
-  if (rows === undefined) return '';
+/** Has each command's last row, which is its hardest case. */
+export function commandLine(rows: Rows, measuredAt: (scenario: string) => string): string {
   const byCommand = rows.slice(1).map(([label = '']) => {
     const [, command, input, baseline = ''] = LABEL.exec(label) ?? [];
     const figures = COLUMNS.time.map((column) => cell(rows, label, column));

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { besideExternalSecrets } from '../operator/summary.ts';
 import { commandLine } from './command-line.ts';
 import { commitOf, partsOf, processorOf, SEVERAL_RUNS, scenarioOf } from './document.ts';
@@ -80,7 +81,7 @@ Vault and the API server are real here, but the pods are simulated.
 
 ${markdown([['Figure', 'Measured'], ...speeds])}${measuredAt(...SPEED.map(([, scenario]) => scenario))}
 
-${commandLine(tables.get('commands'), measuredAt)}## A large cluster
+${commandLine(tables.get('commands') ?? assert.fail('the report lacks the scenario commands'), measuredAt)}## A large cluster
 
 ${largeCluster(mixes)}${measuredAt(...mixes.map(([name]) => name))}
 

@@ -1,4 +1,4 @@
-/** This version's admission policies. The build reads them, which saves each command a tenth of its start. */
+/** This version's admission policies. The build parses them, so that `check` and `run` start sooner. */
 import { readFileSync } from 'node:fs';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
