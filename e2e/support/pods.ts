@@ -22,7 +22,7 @@ export interface PodSeen {
   };
   readonly spec: {
     readonly nodeName?: string;
-    readonly containers: readonly { readonly name: string }[];
+    readonly containers: readonly { readonly name: string; readonly image: string }[];
   };
   readonly status: {
     readonly phase: string;

@@ -1,11 +1,11 @@
 /** The quick start's Vault and apps, with controllers from a user's overlay, and then from the chart. */
 
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { after, afterEach, before, test } from 'node:test';
-import { stringify } from 'yaml';
 import { CHART } from '../../../test/support/chart/helm.ts';
 import { VALUES_FILES } from '../../../test/support/chart/rendered-chart.ts';
+import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { execute } from '../../../test/support/execute.ts';
 import { APPS, readyApps, servedEach, tokensWork } from '../../support/apps.ts';
 import { CONTROLLERS, leader, readyControllers } from '../../support/controllers.ts';
@@ -17,6 +17,7 @@ import { threeMembers } from '../../support/members.ts';
 import { podSecurityOf } from '../../support/pod-security.ts';
 import { quickStart } from '../../support/quick-start.ts';
 import { passage, Reader } from '../../support/reader.ts';
+import { guide, pushImages } from '../../support/shop.ts';
 import { deletePodByForce, restart, rolledOut, scale } from '../../support/users.ts';
 import { vaultCli } from '../../support/vault-cli.ts';
 
@@ -36,9 +37,27 @@ before(diagnosed(() => quickStart('up')));
 afterEach(reportIfFailed);
 after(() => quickStart('down'));
 
+test('the guide’s overlay installs controllers from the user’s registry, which serve pods', async () => {
+  await removeControllers();
+  await pushImages(reader);
+  reader.substitutes(/\bshop\b/g, APPS);
+  const config = passage({ page: 'deploy/quick-start/kubernetes-vault.yml' });
+  reader.writes('overlay/kubernetes-vault.yml', config);
+  const installation = guide('how-to/gitops', 'Install with kustomize');
+  reader.saves(installation);
+  const [commands = ''] = blocksIn(passage(installation), 'sh');
+  assert.match(await reader.typed(commands), /^0 failed, /m);
+  for (const { spec } of await readyControllers(3))
+    assert.match(spec.containers[0]?.image ?? '', /^registry\.example\/team\/kubernetes-vault:/);
+  await restart(APPS, 'deployment/sample-app');
+  await tokensWork(await readyApps(5));
+});
+
 test('three controllers of the base with the component raft elect a leader, and serve pods', async () => {
-  await kubectl('delete', 'deployments,leases', '--all', `--namespace=${CONTROLLERS}`);
-  writeOverlay();
+  await removeControllers();
+  appendFileSync(reader.path('overlay/kubernetes-vault.yml'), CONFIGURATION);
+  const component = 'components: [../deploy/components/raft]\n';
+  appendFileSync(reader.path('overlay/kustomization.yaml'), component);
   await reader.typed(COMMAND);
   await reader.typed('kubectl apply -k overlay');
   await readyControllers(3);
@@ -121,29 +140,8 @@ async function createNamespaceWithToken(): Promise<void> {
   );
 }
 
-/** As in deploy/base/README.md. */
-function writeOverlay(): void {
-  const config = passage({ page: 'deploy/quick-start/kubernetes-vault.yml' });
-  const namespace = [{ op: 'replace', path: '/metadata/namespace', value: APPS }];
-  const overlay = {
-    resources: ['../deploy/base'],
-    components: ['../deploy/components/raft'],
-    configMapGenerator: [
-      {
-        name: 'kubernetes-vault-config',
-        namespace: CONTROLLERS,
-        behavior: 'replace',
-        files: ['kubernetes-vault.yml'],
-      },
-    ],
-    patches: [
-      {
-        target: { kind: 'Role|RoleBinding', name: 'kubernetes-vault-pods' },
-        patch: stringify(namespace),
-      },
-    ],
-  };
-  mkdirSync(reader.path('overlay'));
-  reader.writes('overlay/kubernetes-vault.yml', config + CONFIGURATION);
-  reader.writes('overlay/kustomization.yaml', stringify(overlay));
+async function removeControllers(): Promise<void> {
+  const all = ['--all', '--cascade=foreground', `--namespace=${CONTROLLERS}`];
+  await kubectl('delete', 'deployments', ...all);
+  await kubectl('delete', 'leases', ...all);
 }

@@ -1,9 +1,12 @@
 /** The life of one installation: the quick start is set up, disrupted in every way, and removed. */
 
 import assert from 'node:assert/strict';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, afterEach, test } from 'node:test';
 import { NAMESPACES } from '../../../quick-start/namespaces.ts';
 import type { Status } from '../../../src/controller/status/status.ts';
+import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { pageOf, statusCommand } from '../../../test/support/installation/status.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import { quickStartCommands } from '../../../test/support/quick-start-commands.ts';
@@ -19,7 +22,7 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { podSecurityOf } from '../../support/pod-security.ts';
 import { logOf, type PodSeen, podsOf } from '../../support/pods.ts';
 import { quickStart } from '../../support/quick-start.ts';
-import { Reader } from '../../support/reader.ts';
+import { passage, Reader } from '../../support/reader.ts';
 import {
   deletePodByForce,
   drain,
@@ -102,6 +105,25 @@ test('neither `up` nor `down` touches a namespace without the program’s label'
   } finally {
     await kubectl('label', 'namespace', 'vault', 'kubernetes-vault-quick-start=plain');
   }
+});
+
+test('the guide’s tour shows a secret, a role, a delivery to each new pod, and a failover', async () => {
+  symlinkSync(join(import.meta.dirname, '../../../quick-start'), reader.path('quick-start'));
+  reader.installs('node', `'${process.execPath}'`);
+  const tour = passage({ page: 'docs/start/quick-start.md', heading: 'Explore the installation' });
+  const [look = '', grow = '', failOver = ''] = blocksIn(tour, 'sh');
+  assert.match(await reader.typed(look), /^GREETING: +5 characters$.*^sample-app$/ms);
+  assert.match(await reader.typed(grow), /VaultSecretDelivered +pod\/sample-app-/);
+  await servedEach(await readyApps(10));
+
+  const { name } = (await leader()).metadata;
+  // `status` exits with 1 until the deleted controller's replacement is ready.
+  const commands = failOver.replace('LEADER', name).replace(/\n$/, ' || [ $? = 1 ]');
+  const [first, second] = (await reader.typed(commands)).match(/\S+(?= is the leader$)/gm) ?? [];
+  assert.equal(first, name);
+  assert.equal(second, (await leader()).metadata.name);
+  assert.notEqual(second, first);
+  await readyControllers(3);
 });
 
 test('S45 the controllers are updated one by one while an app grows from 0 to 50 pods', async () => {
