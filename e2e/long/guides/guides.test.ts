@@ -150,11 +150,16 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   });
 
   test('an uninstall leaves nothing behind', async () => {
+    await kubectl('create', 'configmap', 'kubernetes-vault-versions', '--namespace=default');
     await Promise.all([
       reader.types(guide('how-to/upgrading', 'Remove the chart')),
       deleteNamespaces('shop', 'monitoring'),
     ]);
-    await reader.types(guide('how-to/rollouts', 'Remove the guard'));
+    await reader.types(guide('how-to/upgrading', 'Remove what Helm leaves behind'));
+    assert.equal(
+      await kubectl('get', 'configmaps', '--namespace=default', '--output=name'),
+      'configmap/kube-root-ca.crt\n',
+    );
     await removeMonitoring();
     await nothingLeft(cluster);
   });

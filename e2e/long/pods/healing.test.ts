@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { adviceFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { budgetFor } from '../../support/budget.ts';
@@ -12,7 +13,7 @@ import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { annotatedPod, app, healed, STUCK } from '../../support/missed-pods.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { type PodSeen, podsOf, readyPods } from '../../support/pods.ts';
-import { Reader } from '../../support/reader.ts';
+import { passage, Reader } from '../../support/reader.ts';
 import {
   ALL_NAMESPACES,
   existingVault,
@@ -122,7 +123,11 @@ describe('healing', { skip: !isOwnCluster() && 'runs Vault on the node' }, () =>
     const guards = () => kubectl('get', 'validatingadmissionpolicies', '--output=name');
     await reader.types(guide('reference/healing', 'The guard'));
     assert.match(await guards(), /healing/);
+    const disabling = passage(guide('reference/healing', 'Disable pod deletion'));
+    const [canDelete = ''] = blocksIn(disabling, 'sh');
+    assert.equal(await reader.typed(canDelete), 'yes\n');
     await reader.typed(`echo 'healing: { enabled: false }' >> values.own.yaml && ${UPGRADE}`);
+    await assert.rejects(reader.typed(canDelete), { stdout: 'no\n' });
     await reader.types(guide('reference/healing', 'The guard'));
     assert.doesNotMatch(await guards(), /healing/);
   });

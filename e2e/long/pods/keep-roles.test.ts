@@ -171,8 +171,11 @@ describe('apps that keep their role', {
       await reader.types(section('See what can move')),
       quoting('src/cli/inject/report.ts', /✓ Deployment shop\/web/, ', role', / web/),
     );
+    const withAgent = () => reader.types(section('Remove the Injector'));
+    assert.match(await withAgent(), /^shop\/web-\S+\n$/);
     await reader.types(section('Move an app'));
     assert.deepEqual(await servedFiles(), ['kubernetes-vault web', files]);
+    assert.equal(await withAgent(), '');
     await reader.types(section('Roll back'));
     assert.deepEqual(await servedFiles(), [byInjector, files]);
   });

@@ -285,8 +285,7 @@ describe('a user without a clone', {
   test('uninstalls, which leaves nothing in the cluster, and only the secrets in Vault', async () => {
     await deleteNamespaces('shop');
     await follow('how-to/upgrading', 'Remove the chart');
-    await follow('how-to/rollouts', 'Remove the guard');
-    await follow('reference/healing', 'The guard');
+    await follow('how-to/upgrading', 'Remove what Helm leaves behind');
     await nothingLeft(emptyCluster);
     await follow('how-to/upgrading', 'Remove the setup from Vault');
     assert.deepEqual(Object.keys(JSON.parse(await type('vault auth list -format=json'))), [
