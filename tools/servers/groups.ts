@@ -73,13 +73,15 @@ export const groups = {
   flux: FLUX,
   /** For the long tests under Flux and Argo CD, which renders charts with Helm 3. */
   gitops: ['older-helm', 'redis-server', ...FLUX, 'argo-cd'],
-  /** For the long test of `make push` with Docker. */
+  /** For the long tests with Docker: `make push`, and the commands in the manual. */
   docker: [
     'docker',
     'dockerd',
     'buildx',
+    'compose',
     'containerd',
     'containerd-shim-runc-v2',
+    'ctr',
     'helm',
     'runc',
     'docker-registry',

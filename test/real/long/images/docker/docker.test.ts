@@ -1,23 +1,16 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { version } from '../../../../../src/shared/base/version.ts';
 import { platformOf } from '../../../../../tools/images/platform.ts';
 import { makeDebianRoot } from '../../../../../tools/images/runtime/debian-root.ts';
-import { groups } from '../../../../../tools/servers/groups.ts';
-import { obtained } from '../../../../../tools/servers/obtained.ts';
-import { execute } from '../../../../support/execute.ts';
 import { quoting } from '../../../../support/quoting.ts';
 import { ScratchFolder } from '../../../../support/real/scratch-folder.ts';
-
-const CHECKOUT = join(import.meta.dirname, '../../../../..');
-const AS_ROOT = { skip: process.getuid?.() !== 0 && 'dockerd needs root' };
+import { AS_ROOT, CHECKOUT, withOwnDocker } from './own-docker.ts';
 
 test(
   'make push finds Docker and its login, keeps the tags, and a pushed image runs',
   AS_ROOT,
   async () => {
-    for (const name of groups.docker) await obtained(name, process.env);
     const folder = new ScratchFolder('base');
     const platform = platformOf(undefined, process.arch);
     const foreign = platform.architecture === 'amd64' ? 'arm64' : 'amd64';
@@ -33,11 +26,8 @@ test(
     docker image prune --all --force >/dev/null
     helm show chart "oci://$REGISTRY/charts/vault-secrets" --version ${version()}
     echo "It runs: $(docker run --rm "$REGISTRY/kubernetes-vault:${version()}" --version)"`;
-    const { stdout } = await execute(
-      'tools/in-own-network',
-      [process.execPath, join(import.meta.dirname, 'with-docker.ts'), commands],
-      { cwd: CHECKOUT, env: { ...process.env, BASE, ENGINE: '', MAKEFLAGS: '' } },
-    );
+    const env = { ...process.env, BASE, ENGINE: '', MAKEFLAGS: '' };
+    const stdout = await withOwnDocker(commands, { cwd: CHECKOUT, env });
     assert.match(
       stdout,
       quoting(

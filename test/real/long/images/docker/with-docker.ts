@@ -26,7 +26,6 @@ const DAEMON = {
   // The default parent would stay on the machine.
   'cgroup-parent': '/',
   'userland-proxy': false,
-  bridge: 'none',
   iptables: false,
 };
 
@@ -38,9 +37,10 @@ await command('mount', '-t', 'tmpfs', 'run', '/run');
 const folder = new ScratchFolder('docker');
 await using registry = await startRegistry();
 const programs = groups.docker.map((name) => dirname(findBinary(name)));
-const cliPluginsExtraDirs = [dirname(findBinary('buildx'))];
+const cliPluginsExtraDirs = [findBinary('buildx'), findBinary('compose')].map(dirname);
 Object.assign(process.env, {
   PATH: [...programs, process.env['PATH']].join(':'),
+  CONTAINERD_ADDRESS: CONTAINERD_SOCKET,
   DOCKER_HOST,
   DOCKER_CONFIG: dirname(folder.write('config.json', JSON.stringify({ cliPluginsExtraDirs }))),
   SSL_CERT_FILE: registry.caFile,
