@@ -55,13 +55,18 @@ async function enteringWords(buildah: string, folder: string, isRoot: boolean): 
   return ['unshare', '--mount', ...user, 'sh', '-c', WITH_LIBRARIES, 'sh', list, buildah];
 }
 
-function baseOfDockerfile(): string {
+/** The name of the Dockerfile's base image. */
+export function baseOfDockerfile(): string {
   const dockerfile = readFileSync(join(CHECKOUT, 'Dockerfile'), 'utf8');
   return /^ARG BASE=(.+)$/m.exec(dockerfile)?.[1] ?? '';
 }
 
 /** Makes what the Dockerfile uses of Docker's Node image, with this machine's settings of npm. */
-async function makeNodeSystem(root: string, platform: Platform, scratch: string): Promise<void> {
+export async function makeNodeSystem(
+  root: string,
+  platform: Platform,
+  scratch: string,
+): Promise<void> {
   await makeDebianRoot(root, platform, scratch, SHELL_PACKAGES);
   const local = join(root, 'usr/local');
   for (const name of ['bin', 'etc']) mkdirSync(join(local, name), { recursive: true });
