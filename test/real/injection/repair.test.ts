@@ -80,10 +80,13 @@ const restored = (pod: KubeObject) => copied(pod, { 'velero.io/restore-name': 'n
 const create = (name: string, pod: KubeObject): Promise<KubeObject> =>
   plane.request('POST', PODS, inNamespace('shop', { ...pod, metadata: { ...pod.metadata, name } }));
 const byName = (a: KubeObject, b: KubeObject) => a.name.localeCompare(b.name);
+/** Kubernetes 1.38 gives each HTTP probe a `protocol`, which the pods that were stored before don't have. */
+const withoutNewDefaults = (object: KubeObject): KubeObject =>
+  JSON.parse(JSON.stringify(object, (_, value) => (value === 'HTTP1' ? undefined : value)));
 /** Warnings are written whenever a pod is created, so their wording is that of the installed version. */
 const withWarningsCounted = ({ annotations, spec }: KubeObject) => ({
   annotations: { ...annotations, [WARNINGS]: annotations?.[WARNINGS]?.split('\n').length },
-  spec,
+  spec: withoutNewDefaults(spec),
 });
 const backupOf = (pods: Record<string, KubeObject>) =>
   Promise.all(
@@ -116,7 +119,8 @@ test('so is a stored pod without APP_VARIABLES, unless its variables could be it
 test("another program's copy of such a pod stays refused if its values could be swapped", async () => {
   unlisted.unsorted.references.spec.containers[0].env.sort(byName);
   await assert.rejects(copied(unlisted.unsorted.references), REFUSED);
-  assert.deepEqual(await copied(unlisted.usual.annotated), unlisted.usual.annotated);
+  const { annotated } = unlisted.usual;
+  assert.deepEqual(withoutNewDefaults(await copied(annotated)), annotated);
 });
 
 test("a pod that has lost the app's own reference stays refused", async () => {
@@ -182,7 +186,7 @@ test('the largest pods fit into the budget for CEL', async () => {
 test('a client can update a pod as a whole', async () => {
   const { annotations, spec } = unlisted.usual.both;
   const stored = await create('stored', { metadata: { annotations }, spec });
-  assert.deepEqual(stored.spec, spec);
+  assert.deepEqual(withoutNewDefaults(stored.spec), spec);
   for (const pod of [stored, await create('current', USUAL.both)]) {
     pod.metadata.labels = { role: 'primary' };
     const updated: KubeObject = await plane.request(
