@@ -64,14 +64,15 @@ describe('the images of a release', AS_ROOT, () => {
   before(makeImagesOfRelease);
   before(installPodman);
 
-  test('an internal registry serves each image for each platform, with the ID of images.txt', async () => {
-    const [push] = shellBlocksOf('how-to/from-release', 'Push to an internal registry');
+  test('an internal registry serves each image for each platform, with the ID of images.txt, also after a second push', async () => {
+    const [block] = shellBlocksOf('how-to/from-release', 'Push to an internal registry');
+    const push = block.replace('registry.example/team', '$REGISTRY');
     const pulls = images.map(
       ({ name, platform }) => `docker pull --platform ${platform} "$REGISTRY/${name}" >&2
         docker image inspect --format '{{.Os}}/{{.Architecture}} {{.Id}}' "$REGISTRY/${name}"`,
     );
     assert.deepEqual(
-      await printedAfter(push.replace('registry.example/team', '$REGISTRY'), pulls),
+      await printedAfter(`${push}\n${push}`, pulls),
       images.map(({ platform, id }) => `${platform} ${id}`),
     );
   });
