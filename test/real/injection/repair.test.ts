@@ -82,7 +82,11 @@ const create = (name: string, pod: KubeObject): Promise<KubeObject> =>
 const byName = (a: KubeObject, b: KubeObject) => a.name.localeCompare(b.name);
 /** Kubernetes 1.38 gives each HTTP probe a `protocol`, which the pods that were stored before don't have. */
 const withoutNewDefaults = (object: KubeObject): KubeObject =>
-  JSON.parse(JSON.stringify(object, (_, value) => (value === 'HTTP1' ? undefined : value)));
+  JSON.parse(
+    JSON.stringify(object, (key, value) =>
+      key === 'protocol' && value === 'HTTP1' ? undefined : value,
+    ),
+  );
 /** Warnings are written whenever a pod is created, so their wording is that of the installed version. */
 const withWarningsCounted = ({ annotations, spec }: KubeObject) => ({
   annotations: { ...annotations, [WARNINGS]: annotations?.[WARNINGS]?.split('\n').length },
