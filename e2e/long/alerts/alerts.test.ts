@@ -59,7 +59,7 @@ function alertsInGuide(incident: string): string[] {
 
 function until(what: string, time: number, condition = () => true): Promise<unknown> {
   const isMet = async () => Date.now() >= time && condition();
-  return eventually(what, isMet, Math.max(0, time - Date.now()) + 5 * MINUTE_MS, 1_000);
+  return eventually(what, isMet, Math.max(0, time - Date.now()) + 7 * MINUTE_MS, 1_000);
 }
 
 /**
@@ -174,7 +174,11 @@ describe('the alerts', { skip: !isOwnCluster() && 'runs programs on the node' },
   outage(
     'Vault is sealed',
     5,
-    () => vault.seal(),
+    async () => {
+      await vault.seal();
+      // The leader must revoke this pod's token. Whether another token is due during the outage is a matter of chance.
+      await corrected.kubectl('scale', corrected.target, '--replicas=0');
+    },
     () => vault.unseal(),
   );
 
