@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Applier } from '../../../support/chart/applying.ts';
 import { CHART } from '../../../support/chart/helm.ts';
-import { shellBlocksOf } from '../../../support/docs/manual.ts';
+import { sectionOfManual, shellBlocksOf } from '../../../support/docs/manual.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
@@ -105,6 +105,20 @@ test("the guide's command gives pods another address for Vault, which a plain ap
   await user.follows(command);
   const values = JSON.parse(await helm(`get values ${NAME} -o json`));
   assert.equal(values.vault.addr, 'http://moved.vault:8200');
+});
+
+test("the guide's values take away the permissions to delete pods and to patch workloads", async () => {
+  const answers = () =>
+    user.types(`for what in 'delete pods' 'patch deployments'; do
+      kubectl auth can-i $what -n shop --as=system:serviceaccount:${NAME}:${NAME} || true
+    done`);
+  assert.equal(await answers(), 'yes\nyes\n');
+  const steps = sectionOfManual('reference/healing', 'Disable pod deletion');
+  const values = steps.match(/(?<=`)\w+: \{ enabled: false \}(?=`)/g) ?? [];
+  user.folder.write('values.own.yaml', values.join('\n'));
+  const { code, output } = await user.applies();
+  assert.equal(code, 0, output);
+  assert.equal(await answers(), 'no\nno\n');
 });
 
 test("the guide's command for a restore transfers the auth mounts to a new cluster, which a plain apply refuses", async () => {
