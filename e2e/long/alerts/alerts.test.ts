@@ -15,7 +15,7 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import { existingVault, guide, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
 import { TeamApp } from '../../support/team-app.ts';
-import { deleteNamespaces } from '../../support/users.ts';
+import { deleteNamespaces, scale } from '../../support/users.ts';
 import { proxyVault } from '../../support/vault-proxy.ts';
 import { type Firing, INTERVAL_SECONDS, OnCall } from './on-call.ts';
 
@@ -24,6 +24,8 @@ const MINUTE_MS = 60_000;
 const LATEST_START_MS = 3 * INTERVAL_SECONDS * 1_000;
 /** After a recovery, this is how long a late alert has to show itself. Later ones fail the next incident. */
 const QUIET_MS = 2 * MINUTE_MS;
+/** The leader retries a token after up to five minutes, and its alert stays for three more. */
+const LATEST_END_MS = 9 * MINUTE_MS;
 
 const reader = new Reader();
 const shop = new ThreeApps(reader, 'shop');
@@ -57,9 +59,14 @@ function alertsInGuide(incident: string): string[] {
   return [...alerts.matchAll(/`KubernetesVault(\w+)`/g)].map(([, name = '']) => name).sort();
 }
 
-function until(what: string, time: number, condition = () => true): Promise<unknown> {
+function until(
+  what: string,
+  time: number,
+  condition = () => true,
+  patienceMs = 5 * MINUTE_MS,
+): Promise<unknown> {
   const isMet = async () => Date.now() >= time && condition();
-  return eventually(what, isMet, Math.max(0, time - Date.now()) + 7 * MINUTE_MS, 1_000);
+  return eventually(what, isMet, Math.max(0, time - Date.now()) + patienceMs, 1_000);
 }
 
 /**
@@ -71,7 +78,8 @@ async function watch(t: TestContext, incident: string, course: () => Promise<voi
   const start = Date.now();
   await course();
   const recovery = Date.now();
-  const quiet = until('all alerts end', recovery + QUIET_MS, () => onCall.firing().length === 0);
+  const haveEnded = () => onCall.firing().length === 0;
+  const quiet = until('all alerts end', recovery + QUIET_MS, haveEnded, LATEST_END_MS - QUIET_MS);
   await quiet.catch(() => undefined);
   const alerts = await onCall.handOver();
   const second = (time = Number.NaN) => Math.round((time - start) / 1_000);
@@ -177,7 +185,7 @@ describe('the alerts', { skip: !isOwnCluster() && 'runs programs on the node' },
     async () => {
       await vault.seal();
       // The leader must revoke this pod's token. Whether another token is due during the outage is a matter of chance.
-      await corrected.kubectl('scale', corrected.target, '--replicas=0');
+      await scale(corrected.namespace, corrected.target, 0);
     },
     () => vault.unseal(),
   );
