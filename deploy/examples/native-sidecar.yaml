@@ -33,7 +33,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: vault-token
-          image: kubernetes-vault-init:2.0.0
+          image: kubernetes-vault-init:3.0.0-rc.1
           # 1. It keeps running beside the app, and ends after the app. Then it revokes the token.
           restartPolicy: Always
           env:
@@ -78,7 +78,7 @@ spec:
               mountPath: /var/run/secrets/boostport.com
       containers:
         - name: renewed-app
-          image: kubernetes-vault-sample-app:2.0.0
+          image: kubernetes-vault-sample-app:3.0.0-rc.1
           securityContext: *locked
           resources:
             requests:

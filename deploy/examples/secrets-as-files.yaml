@@ -33,7 +33,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: vault-secrets
-          image: kubernetes-vault-init:2.0.0
+          image: kubernetes-vault-init:3.0.0-rc.1
           # 1. It stays beside the app, and ends after it: then it revokes the token.
           restartPolicy: Always
           env:
@@ -86,7 +86,7 @@ spec:
               mountPath: /var/run/kubernetes-vault/state
       containers:
         - name: app-with-files
-          image: kubernetes-vault-sample-app:2.0.0
+          image: kubernetes-vault-sample-app:3.0.0-rc.1
           securityContext: *locked
           resources:
             requests:

@@ -21,12 +21,4 @@ interface DeliberateDifference {
   readonly because: string;
 }
 
-export const DELIBERATE: readonly DeliberateDifference[] = [
-  {
-    subjects: ['check'],
-    input: /vault-on-expiry/,
-    outcome: /^0, and now 1: .* will stop working while the app is running/,
-    reason: 'a wrong result was corrected',
-    because: 'The app would lose its database at the max TTL of the lease, and stay ready.',
-  },
-];
+export const DELIBERATE: readonly DeliberateDifference[] = [];
