@@ -71,7 +71,7 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
   // A restart gives the app the new values of its variables. The sidecar cannot see restarts, but the leader can.
   const isFixedByRestart = ({ reason, time }: SecretProblem) =>
     REPORTED_BY_PODS[reason].endsWithRestart && pod.appStartedAt >= time;
-  // A sidecar doesn't know of an annotation that was added to its running pod, and that of 1.0.0 doesn't know this one.
+  // A sidecar doesn't know of an annotation that was added to its running pod.
   const isIgnored = ({ reason }: SecretProblem) =>
     reason === 'variable-expires' && pod.ignoresExpiry;
   const subject = subjectOf(pod);

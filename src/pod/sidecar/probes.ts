@@ -6,17 +6,9 @@ import {
   FROM_LEADER_HEADER,
   LEADER_WITHOUT_VAULT,
 } from '../../shared/wire/expiry.ts';
-import {
-  encodeFailing,
-  LIST_FAILING_HEADER,
-  type ProblemsBySecret,
-} from '../../shared/wire/failing-secrets.ts';
+import { encodeFailing, type ProblemsBySecret } from '../../shared/wire/failing-secrets.ts';
 import { encodeChanges, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
-import {
-  encodeProbeWarning,
-  encodeProblems,
-  PROBE_WARNING_STATUS,
-} from '../../shared/wire/secret-problem.ts';
+import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import {
   currentProblems,
@@ -38,7 +30,7 @@ import { logsInItself } from '../settings/login-settings.ts';
 import { followLiveness, type Liveness } from './liveness.ts';
 import { followPolls } from './polls.ts';
 
-/** The sidecar's own liveness probe uses the path that every release answers with 200, whatever its secrets' state. */
+/** The sidecar's own liveness probe uses a path that is answered with 200, whatever its secrets' state. */
 const OWN_LIVENESS_URL = `${EXPIRY_PATH}?liveness`;
 /** How long an ordinary probe is held while the sidecar starts. It is less than the default probe timeout of 1 s. */
 const PROBE_WAIT_MS = 800;
@@ -176,17 +168,16 @@ function readinessReplies({ clock, secrets }: ProbedPod) {
   };
 }
 
-/** A writer adds each of its two lists only for a caller that asks for it. */
+/** A writer adds its lists only on request, because other callers read no more than a sidecar's short answer. */
 function encodeExpiry(
-  { secrets, problems, ...expiry }: Expiry,
+  { secrets, ...expiry }: Expiry,
   headers: IncomingMessage['headers'],
   failing: () => ProblemsBySecret,
 ): string {
+  const listsSecrets = secrets !== undefined && LIST_SECRETS_HEADER in headers;
   return JSON.stringify({
     ...expiry,
-    problems: problems && encodeProblems(problems),
-    ...(secrets && LIST_SECRETS_HEADER in headers && { secrets: encodeChanges(secrets) }),
-    ...(secrets && LIST_FAILING_HEADER in headers && { failing: encodeFailing(failing()) }),
+    ...(listsSecrets && { secrets: encodeChanges(secrets), failing: encodeFailing(failing()) }),
   });
 }
 

@@ -7,7 +7,7 @@ import { roundRobin } from '../base/round-robin.ts';
 import { namespaceOf } from './secret-changes.ts';
 import { parseProblems, rankOf, type SecretProblem } from './secret-problem.ts';
 
-/** With this header, the answer at `/expiry` has the list. A writer of 1.0.0 lists nothing without it. */
+/** A writer of 2.0.0 sends this list only if the request has this header too, besides `LIST_SECRETS_HEADER`. */
 export const LIST_FAILING_HEADER = 'x-list-failing';
 /** Room for about 2,000 Secrets. */
 export const MAX_FAILING_BYTES = 400_000;

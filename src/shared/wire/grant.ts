@@ -53,7 +53,11 @@ function quoteIfNeeded(text: string): string {
 const MAX_TEXT_LENGTH = 3_000;
 const MAX_PATHS_LENGTH = 360;
 
-/** Appends the grant, if there is one, to the text of an error. Controllers of 1.0.0 find the grant by these words. */
+/**
+ * Appends the grant, if there is one, to the text of an error, for whoever reads the pod's log or status. A controller
+ * removes this ending from a termination message, to give its own advice. If the words differ between the pod's version
+ * and the controller's, the Event has both.
+ */
 export function withGrant(text: string, grant: MissingGrant | undefined): string {
   if (grant === undefined) return text;
   return `${shortened(text, MAX_TEXT_LENGTH)}; to allow it, add this line under grants in access.yaml: ${formatGrant(grant)}`;

@@ -3,7 +3,6 @@ import { fieldsIn, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import { type Diagnosis, fitMistakes, fitText, readDiagnosis } from './diagnosis.ts';
-import { withGrant } from './grant.ts';
 
 /**
  * The results of a push, with their HTTP statuses. An init container of the original answers 200 with an
@@ -46,14 +45,14 @@ export const MAX_EXCHANGE_MS = 55_000;
 /** Longer than an exchange may take. The outcome of a push without an answer by then is unknown. */
 export const PUSH_DEADLINE_MS = MAX_EXCHANGE_MS + 5_000;
 
-/** Controllers that read only `reason` show no more of it, apart from the grant. */
+/** Controllers show the diagnosis instead of `reason`, so the diagnosis gets most of an answer's bytes. */
 const MAX_REASON_LENGTH = 200;
 
 /** Returns the parts of an answer that say what has failed. */
 export function withReason(failure: Diagnosis): Pick<Answer, 'reason' | 'diagnosis'> {
-  const { text, grant } = failure;
+  const { text } = failure;
   return {
-    reason: withGrant(shortened(text, MAX_REASON_LENGTH), grant),
+    reason: shortened(text, MAX_REASON_LENGTH),
     diagnosis: { ...failure, text: fitText(text), ...fitMistakes(failure) },
   };
 }

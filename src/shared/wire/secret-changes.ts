@@ -1,7 +1,7 @@
 /** A writer tells the leader when the data of each of its real Secrets last changed, so that the leader can start rollouts. */
 import { count, elements, text } from '../base/json.ts';
 
-/** With this header, the answer at `/expiry` lists the Secrets. A writer of 1.0.0 lists nothing without it. */
+/** With this header, a writer's answer at `/expiry` lists the changes of its Secrets, and those that are failing. */
 export const LIST_SECRETS_HEADER = 'x-list-secrets';
 /** Room for about 4,000 Secrets. */
 export const MAX_LIST_BYTES = 200_000;

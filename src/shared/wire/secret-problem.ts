@@ -141,13 +141,6 @@ export function groupProblems<Problem extends Pick<SecretProblem, 'reason' | 'en
     .map(([, group]) => group as [Problem, ...Problem[]]);
 }
 
-export function encodeProblems(problems: readonly SecretProblem[]): object[] {
-  return problems.map((problem) => {
-    const { sentAs } = REPORTED_BY_PODS[problem.reason];
-    return sentAs ? { ...problem, reason: sentAs, exactReason: problem.reason } : problem;
-  });
-}
-
 /** The largest timestamp that a Date can represent. */
 const MAX_TIMESTAMP = 8.64e15;
 
@@ -156,6 +149,7 @@ export function parseProblems(json: unknown): SecretProblem[] {
   const known = elements(json)
     .map(fields)
     .flatMap((found) => {
+      // A sidecar of 2.0.0 has a more general reason in `reason` if it sends `exactReason`.
       const reason = parseReason(found['exactReason']) ?? parseReason(found['reason']);
       return reason ? { reason, found, entry: parseEntryDetails(found['entry']) } : [];
     });

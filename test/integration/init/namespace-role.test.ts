@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Secret } from '../../../src/shared/base/secret.ts';
+import { withGrant } from '../../../src/shared/wire/grant.ts';
 import type { Push } from '../../../src/shared/wire/push.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
@@ -54,11 +55,9 @@ function start(environment: object = {}, jwt = issuer.token(SHOP)): Promise<Init
 async function answerOf(container: InitContainer, push: Push): Promise<string> {
   const reply = await container.push(push);
   assert.ok(reply.kind === 'answered');
-  // An Event shows a grant whole, and cuts the rest.
-  const [text = ''] = reply.reason.split('; to allow it, ');
-  assert.ok(text.length <= 200, `an Event would cut: ${reply.reason}`);
-  assert.equal(reply.diagnosis?.grant !== undefined, text !== reply.reason);
-  return `${reply.result}, ${reply.tokenUsed ? 'used' : 'unused'}: ${reply.reason}`;
+  assert.ok(reply.reason.length <= 200, `an Event would cut: ${reply.reason}`);
+  const text = withGrant(reply.reason, reply.diagnosis?.grant);
+  return `${reply.result}, ${reply.tokenUsed ? 'used' : 'unused'}: ${text}`;
 }
 
 async function answer(environment: object, jwt?: string, push?: Push): Promise<string> {

@@ -15,8 +15,6 @@ export interface RunningRow<Details> extends Row<Details> {
   readonly endsWithRestart?: true;
   /** A renewal is overdue, and the problem's time is when the secret or token expires. */
   readonly isOverdue?: true | undefined;
-  /** A leader drops the reasons that it doesn't know, so a newer one travels with this reason of 1.0.0. */
-  readonly sentAs?: 'rejected' | 'unusable';
 }
 
 /** The details as a message shows them. An empty list is an empty text. */
@@ -89,12 +87,12 @@ export const REPORTED_BY_PODS = {
       'the new value cannot be used (usually a field was removed or is null, or an environment variable would contain a single quote), so the app keeps the last value and new pods will not start',
     remedy: forApp`${FIND_CAUSE} and correct the secret, or put a value with a quote into a file or ${A_REAL_SECRET}`,
   })),
-  'over-limit': row({ ...APP_WARNING, sentAs: 'unusable' }, () => ({
+  'over-limit': row(APP_WARNING, () => ({
     message:
       "the new value exceeds the size limit of a secret, a file or an environment variable, or a template's limit on work, so the app keeps the last value and new pods will not start",
     remedy: forApp`find the limit in ${SIDECAR_LOG}, and make the secret smaller or the template simpler`,
   })),
-  'too-large': row({ ...APP_WARNING, sentAs: 'unusable' }, () => ({
+  'too-large': row(APP_WARNING, () => ({
     message:
       "with the new value, the pod's secrets are too large in total for the sidecar's memory limit, so the app keeps the last value and new pods will not start",
     remedy: forApp`make the secret smaller, or ${RAISE_MEMORY_LIMIT}`,
@@ -103,13 +101,10 @@ export const REPORTED_BY_PODS = {
     message: `Vault has been unavailable since ${time}, so the secret may be out of date`,
     remedy: forPlatform`keep the pod, because a new one cannot start without Vault; check Vault, and the network between it and the pod`,
   })),
-  'engine-unavailable': row(
-    { ...PLATFORM_WARNING, isOutage: true, sentAs: 'rejected' },
-    ({ time }) => ({
-      message: `Vault is running, but its secrets engine has been failing since ${time}, so the secret is not renewed`,
-      remedy: forPlatform`keep the pod, because a new one cannot start; read the error in ${SIDECAR_LOG}, and check the system behind the engine, such as its database`,
-    }),
-  ),
+  'engine-unavailable': row({ ...PLATFORM_WARNING, isOutage: true }, ({ time }) => ({
+    message: `Vault is running, but its secrets engine has been failing since ${time}, so the secret is not renewed`,
+    remedy: forPlatform`keep the pod, because a new one cannot start; read the error in ${SIDECAR_LOG}, and check the system behind the engine, such as its database`,
+  })),
   'token-lost': row(PLATFORM_WARNING, ({ time }) => ({
     message: `the sidecar has had no valid Vault token since ${time}, so the app keeps the last value`,
     remedy: forPlatform`keep the pod, because it recovers by itself, and a new one may not start; if this lasts, ${FIND_CAUSE}`,

@@ -10,11 +10,7 @@ import {
 } from '../../../../src/pod/base/problems.ts';
 import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { podScope } from '../../../../src/shared/kube/follow-pods.ts';
-import {
-  encodeFailing,
-  LIST_FAILING_HEADER,
-  MAX_FAILING_BYTES,
-} from '../../../../src/shared/wire/failing-secrets.ts';
+import { encodeFailing, MAX_FAILING_BYTES } from '../../../../src/shared/wire/failing-secrets.ts';
 import type { ProblemReason } from '../../../../src/shared/wire/problems/reported-by-pods.ts';
 import type { EntryCause } from '../../../../src/shared/wire/problems/writer-causes.ts';
 import { LIST_SECRETS_HEADER } from '../../../../src/shared/wire/secret-changes.ts';
@@ -88,12 +84,8 @@ test("a real writer's problem reaches the team, and is listed only for a client 
   using world = new WriterWorld();
   const writer = await world.start({ db: { from: ['secret/none'] } });
   await world.advanceSeconds(60);
-  const listSecrets = { [LIST_SECRETS_HEADER]: 'true' };
-  assert.deepEqual(Object.keys(JSON.parse(await writer.expiryBody(listSecrets))), [
-    'problems',
-    'secrets',
-  ]);
-  const body = await writer.expiryBody({ ...listSecrets, [LIST_FAILING_HEADER]: 'true' });
+  assert.deepEqual(Object.keys(JSON.parse(await writer.expiryBody({}))), ['problems']);
+  const body = await writer.expiryBody({ [LIST_SECRETS_HEADER]: 'true' });
   assert.deepEqual(await new Rig().hears(body), [STALE]);
 });
 
@@ -210,7 +202,7 @@ test("without the permission to review, the Event stays on the writer's pod, and
   assert.equal(rig.log.lines.filter((line) => line.includes('cannot verify')).length, 1);
 });
 
-test("an older writer, the writer's own namespace, an unwatched one and an invalid name cause no review", async () => {
+test("a summary alone, the writer's own namespace, an unwatched one and an invalid name cause no review", async () => {
   const rig = new Rig();
   rig.scope = podScope({ kind: 'matching', regex: /^(?!unwatched)/ });
   const skipped = ['platform/db', 'unwatched/db', '../db', 'shop/db/x'].map((one) => failure(one));

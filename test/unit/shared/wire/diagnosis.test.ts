@@ -1,4 +1,4 @@
-/** What a failed init container tells a controller, in each mix of this version and 1.0.0. */
+/** What a failed init container tells a controller. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,7 +16,7 @@ import { encodeFailure, InitError, parseFailure } from '../../../../src/shared/w
 const GRANT = { namespace: 'shop', read: ['secret/a'], write: ['pki/b'] };
 const RULE = 'the policy of the AppRole web needs: path "a/b" { capabilities = ["read"] }';
 
-/** Each diagnosis, with the sentence that 1.0.0 writes and looks for. Never change those sentences. */
+/** Each diagnosis, with its sentence in the pod's status. */
 const CASES: Record<string, readonly [Diagnosis, string]> = {
   'a grant': [
     { text: 'denied', grant: GRANT },
@@ -52,15 +52,12 @@ for (const [what, [diagnosis, sentence]] of Object.entries(CASES)) {
     assert.deepEqual(parseFailure(termination), { reason, ...diagnosis });
   });
 
-  test(`${what} without fields, as from 1.0.0, stays a text`, () => {
+  test(`${what} without fields stays a text`, () => {
     assert.deepEqual(parseFailure(`${reason}: ${sentence}`), { reason, text: sentence });
   });
 
-  // If the JSON had a `text`, 1.0.0 would read only the fields.
-  test(`${what} reaches a controller of 1.0.0 in its sentence`, () => {
-    assert.equal(JSON.parse(answerWith(diagnosis)).reason, sentence);
-    const [line, json = ''] = termination.split('\n');
-    assert.deepEqual([line, JSON.parse(json).text], [`${reason}: ${sentence}`, undefined]);
+  test(`${what} is a whole sentence in the pod's status`, () => {
+    assert.equal(termination.split('\n')[0], `${reason}: ${sentence}`);
   });
 }
 

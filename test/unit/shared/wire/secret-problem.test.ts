@@ -6,7 +6,6 @@ import { MAX_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
 import {
   describeProblem,
   encodeProbeWarning,
-  encodeProblems,
   fitProblems,
   PROBE_WARNING_PREFIX,
   PROBE_WARNING_STATUS,
@@ -47,7 +46,7 @@ test('every problem of a pod with many long names fits into one answer, which co
   const body = JSON.stringify({
     tokenMs: -time,
     secretMs: -time,
-    problems: encodeProblems(problems),
+    problems,
   });
   assert.ok(Buffer.byteLength(body) < MAX_ANSWER_BYTES);
   for (const { names: shown } of problems) assert.equal(shown.at(-1), `${301 - shown.length} more`);
@@ -65,7 +64,7 @@ test('whatever a pod answers can be described, on one line', async () => {
   await fc.assert(fc.property(fc.oneof(field, fc.array(problem)), isOneLine), { seed: 1 });
 });
 
-test("a released writer's problem keeps its words, and a newer writer's unknown cause is skipped", () => {
+test("a problem without details keeps its words, and a newer writer's unknown cause is skipped", () => {
   const sent = { reason: 'entry-unusable', names: ['Secret db'], time };
   const [released = assert.fail()] = parseProblems([sent]);
   assert.match(describeProblem(released).message, /^Secret db: its entry has an error/);
@@ -73,12 +72,12 @@ test("a released writer's problem keeps its words, and a newer writer's unknown 
   assert.deepEqual(parseProblems([{ ...sent, entry }]), [{ ...sent, entry: { key: 'db' } }]);
 });
 
-test("a newer pod's unknown reason falls back to the one that it is sent as", () => {
-  const problem = { reason: 'rejected', names: ['a'], time };
-  assert.deepEqual(parseProblems([{ ...problem, exactReason: 'from-the-future' }]), [problem]);
+test('a sidecar of 2.0.0 is understood by its exact reason', () => {
+  const sent = { reason: 'unusable', exactReason: 'over-limit', names: ['a'], time };
+  assert.deepEqual(parseProblems([sent]), [{ reason: 'over-limit', names: ['a'], time }]);
 });
 
-test("a writer's details never make its answer too large for a released leader", () => {
+test("a writer's details never make its answer too large for a controller", () => {
   const names = Array.from({ length: 300 }, (_, n) => `Secret shop/${n}`);
   const key = 'k'.repeat(100);
   const entry = { key, dataKey: key, cause: 'namespace-terminating', isAbsent: true } as const;

@@ -200,7 +200,7 @@ for (const name of [
   });
 }
 
-test('a grant that a pod of 1.0.0 has only in its words is quoted', () => {
+test('a grant that a termination message has only in its words is quoted', () => {
   const pod = { ...POD, approle: POD.namespace, usesNamespaceRole: true };
   const text = `a/b is outside the pod's folder; to allow it, add this line under grants in access.yaml: - {namespaces: [${POD.namespace}], read: [a/b]}`;
   const failure = parseFailure(

@@ -22,12 +22,6 @@ async function problemsOf({ pod, clock }: Rig) {
   return problemsWithSidecar({ ...POD, ...STATE }, { ...parseExpiry(body), at: clock.wallClock() });
 }
 
-/** The reasons that a leader of 1.0.0 sees. It drops those that it doesn't know. */
-async function reasonsOnTheWire({ pod }: Rig): Promise<string[]> {
-  const { problems } = JSON.parse((await pod.sidecar.get('/expiry')).body);
-  return problems.map(({ reason }: { reason: string }) => reason);
-}
-
 function failRequests({ vault }: Rig, path: string, error: Error): void {
   const { send } = vault.client;
   vault.client.send = (request) => (request.path === path ? Promise.reject(error) : send(request));
@@ -67,7 +61,6 @@ test('a database that is down is an outage for the platform team, once it has la
   assert.partialDeepStrictEqual(await problemsOf(rig), [
     { reason: 'engine-unavailable', severity: 'warning', owner: 'platform' },
   ]);
-  assert.deepEqual(await reasonsOnTheWire(rig), ['rejected']);
 });
 
 test('so is a database that hangs while Vault responds', async () => {
@@ -109,10 +102,7 @@ for (const [what, [spec, grow]] of Object.entries(OVER_LIMIT)) {
     assert.deepEqual(await rig.problems(), []);
     grow(rig);
     await rig.advanceSeconds(70);
-    assert.deepEqual(
-      [await rig.problems(), await reasonsOnTheWire(rig)],
-      [['over-limit a'], ['unusable']],
-    );
+    assert.deepEqual(await rig.problems(), ['over-limit a']);
   });
 }
 
