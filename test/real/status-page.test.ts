@@ -146,7 +146,7 @@ test('markup stays text, and 5,000 waiting pods fit on a screen', async () => {
         })),
       ),
       deliveries: [{ ...aDelivery(''), ...pod }],
-      failures: [{ ...pod, count: 1, time: NOW, message: markup }],
+      failures: [{ ...pod, count: 1, time: NOW, message: markup, resolution: null }],
     }),
   );
   for (const name of ['Waiting pods', 'Deliveries', 'Failures', 'Controllers']) {

@@ -18,6 +18,7 @@ export function aStatus(source: string, leader = source, more: Partial<Status> =
     writers: { count: 0, healthy: 0, missing: 0, deployments: [], gap: null },
     oldestChecks: [],
     deliveries: [],
+    lateDeliveries: [],
     failures: [],
     ...more,
   };

@@ -121,10 +121,7 @@ export function resolutionOf({ resolution }: Failures): Summary | undefined {
 
 const LATE_PODS_NAMED = 3;
 
-export function lateDeliveries({
-  lateDeliveries: all = [],
-  time: now,
-}: Status): string | undefined {
+export function lateDeliveries({ lateDeliveries: all, time: now }: Status): string | undefined {
   if (all.length === 0) return undefined;
   const pods = all
     .slice(0, LATE_PODS_NAMED)

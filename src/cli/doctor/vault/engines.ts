@@ -18,7 +18,7 @@ export interface Engines {
   readonly isComplete: boolean;
 }
 
-/** The controllers' policy in Vault may lack sys/mounts, as the one that 1.0.0-alpha.5 stored does. Any token may read the shorter list. */
+/** The controllers' policy in Vault may lack sys/mounts, for example if it was written by hand. Any token may read the shorter list. */
 export async function readEngines(vault: VaultClient): Promise<Engines> {
   const all = await readInVault(vault, 'sys/mounts');
   if (!isVaultError(all)) return { known: enginesIn(all), isComplete: true };

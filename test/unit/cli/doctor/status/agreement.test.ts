@@ -22,6 +22,7 @@ const HEALTHY: Status = {
   writers: { count: 0, healthy: 0, missing: 0, deployments: [], gap: null },
   oldestChecks: [],
   deliveries: [],
+  lateDeliveries: [],
   failures: [],
 };
 
