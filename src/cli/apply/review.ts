@@ -49,6 +49,8 @@ export function droppedValues(
     const [had, will] = [valueAt(current.values, key), valueAt(next, key)];
     return (
       OF_ACCESS_FILE.test(name) ||
+      // The CLI of 2.0.0 generates this value, which is the chart's default.
+      (name === 'upgradeCheck.enabled' && had === true) ||
       (IF_GENERATED.test(name) && will !== undefined) ||
       (name === 'namespaceRoles.namespaces' && plan.namespaces !== undefined) ||
       (isOwn(key) && will !== undefined) ||

@@ -59,7 +59,6 @@ export function setupValues(
     },
     healing: { enabled: true },
     tokens: { keepAlive: true },
-    upgradeCheck: { enabled: true },
     rollouts: {
       enabled: hasVersions,
       ...(databaseRoles.length > 0 && { leaseMounts: databaseRoles }),

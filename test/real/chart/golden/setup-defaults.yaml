@@ -32,8 +32,6 @@ values:
       enabled: true
     tokens:
       keepAlive: true
-    upgradeCheck:
-      enabled: true
     rollouts:
       enabled: true
   terraform: |-
@@ -71,9 +69,6 @@ values:
         }
         tokens = {
           keepAlive = true
-        }
-        upgradeCheck = {
-          enabled = true
         }
         rollouts = {
           enabled = true

@@ -52,8 +52,6 @@ values:
       enabled: true
     tokens:
       keepAlive: true
-    upgradeCheck:
-      enabled: true
     rollouts:
       enabled: true
   terraform: |-
@@ -110,9 +108,6 @@ values:
         }
         tokens = {
           keepAlive = true
-        }
-        upgradeCheck = {
-          enabled = true
         }
         rollouts = {
           enabled = true

@@ -18,3 +18,13 @@ test('a value in a document that Helm does not read counts as dropped', () => {
   assert.match(objection?.lines.join('\n') ?? '', /^ {2}replicas\n.*first document/m);
   assert.deepEqual(droppedValues(situation, current, { logLevel: 'debug', replicas: 5 }), []);
 });
+
+test('a release of 2.0.0 loses nothing with its upgradeCheck, unless the check was disabled by hand', () => {
+  const situation = { plan: {}, files: {} } as Situation;
+  const objectionsTo = (enabled: boolean) => {
+    const values = { upgradeCheck: { enabled } };
+    const current = { number: 1, hasWorked: true, chart: '', values, showValues: '' };
+    return droppedValues(situation, current, {}).length;
+  };
+  assert.deepEqual([objectionsTo(true), objectionsTo(false)], [0, 1]);
+});
