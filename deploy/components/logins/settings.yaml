@@ -13,6 +13,6 @@ data:
     {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps',
       'controllers': 'kubernetes-vault.kubernetes-vault.svc:28200'}
   # The Kubernetes or JWT auth method for vault-role. The audience '' is the API server's own. The type is
-  # 'kubernetes' or 'jwt', as `vault auth list` shows it.
+  # required: 'kubernetes' or 'jwt', as `vault auth list` shows it. Unless it is 'jwt', a pod's token lasts up to a year.
   login: |-
     {'mount': 'kubernetes', 'type': 'kubernetes', 'audience': ''}

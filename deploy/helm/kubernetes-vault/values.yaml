@@ -226,9 +226,8 @@ injection:
   login:
     # Mount path of the auth method, without the auth/ prefix, such as kubernetes. Leave empty to disable this method.
     mount: ''
-    # Type of that auth method, as `vault auth list` shows it: kubernetes, or jwt for jwt and oidc. A first installation
-    # requires it with mount, and an existing one defaults to kubernetes. The service account token for vault-role is valid
-    # for ten minutes with jwt, and for up to a year with kubernetes.
+    # Type of that auth method, as `vault auth list` shows it: kubernetes, or jwt for jwt and oidc. Required with mount.
+    # The service account token for vault-role is valid for ten minutes with jwt, and for up to a year with kubernetes.
     type: ''
     # Audience of the service account token for vault-role, if the roles require one. The default is the API server's
     # audience.

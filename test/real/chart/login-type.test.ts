@@ -1,9 +1,9 @@
-/** Only a first installation requires `injection.login.type`. */
+/** `injection.login.mount` requires `injection.login.type`, which decides how long a pod's token lasts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { helmOn, prepareForChart } from '../../support/chart/chart-cluster.ts';
 import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
-import { type KubeObject, RELEASE, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
+import { type KubeObject, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 
@@ -12,43 +12,27 @@ await prepareForChart(plane);
 const helm = helmOn(plane);
 
 const POLICIES = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies';
-const values = ['--values', VALUES_FILES.get('injection') ?? ''];
-const UNTYPED = [CHART, ...values, '--set=injection.login.mount=accounts'];
-const typed = (type: string) => [...UNTYPED, `--set=injection.login.type=${type}`];
-const NOTE = /injection\.login\.type is not set/;
+const WITHOUT_LOGIN = [CHART, '--values', VALUES_FILES.get('injection') ?? ''];
+const UNTYPED = [...WITHOUT_LOGIN, '--set=injection.login.mount=accounts'];
+const REFUSAL = /injection\.login\.type: is required .*`vault auth list`.* accounts\//;
 
-async function installedType(): Promise<string> {
+async function installedLogin(): Promise<object> {
   const { items } = await plane.request<KubeObject>('GET', POLICIES);
   const login = items[0].spec.variables.find(({ name }: KubeObject) => name === 'login');
-  return JSON.parse(login.expression).type;
+  return JSON.parse(login.expression);
 }
 
-test('a first installation requires the type, and says how to find it', async () => {
-  const message = /injection\.login\.type: is required .*`vault auth list`.* accounts\//;
-  await assert.rejects(helm.run('install', ...UNTYPED), message);
-  await assert.rejects(helm.run('upgrade', '--install', ...UNTYPED), message);
+test('a mount without a type is refused without a cluster too, as under Argo CD', async () => {
+  const rendering = helmSucceeds('template', 'kv', ...UNTYPED, '--kube-version=1.37.0');
+  await assert.rejects(rendering, REFUSAL);
 });
 
-test("Argo CD's rendering, which always looks like a first installation, keeps the lifetime", async () => {
-  const kinds = ['Mutating', 'Validating'].map(
-    (kind) => `--api-versions=admissionregistration.k8s.io/v1/${kind}AdmissionPolicy`,
-  );
-  const render = (args: readonly string[]) => helmSucceeds('template', 'kv', ...args, ...kinds);
-  assert.equal(await render(UNTYPED), await render(typed('kubernetes')));
-});
+test('a mount without a type is refused in an installation and in an upgrade', async () => {
+  await assert.rejects(helm.run('install', ...UNTYPED), REFUSAL);
+  await helm.run('install', ...WITHOUT_LOGIN);
+  await assert.rejects(helm.run('upgrade', ...UNTYPED), REFUSAL);
+  assert.deepEqual(await installedLogin(), {});
 
-test('an existing installation keeps the lifetime in an upgrade, a rollback and a takeover', async () => {
-  assert.doesNotMatch(await helm.run('install', ...typed('kubernetes')), NOTE);
-  assert.match(await helm.run('upgrade', '--install', ...UNTYPED), NOTE);
-  assert.equal(await installedType(), 'kubernetes');
-
-  assert.doesNotMatch(await helm.run('upgrade', ...typed('jwt')), NOTE);
-  assert.equal(await installedType(), 'jwt');
-  await helm.run('rollback', '2');
-  assert.equal(await installedType(), 'kubernetes');
-
-  const history = `/api/v1/namespaces/${RELEASE.namespace}/secrets?labelSelector=owner=helm`;
-  await plane.request('DELETE', history);
-  assert.match(await helm.run('upgrade', '--install', ...UNTYPED), /REVISION: 1\b/);
-  assert.equal(await installedType(), 'kubernetes');
+  await helm.run('upgrade', ...UNTYPED, '--set=injection.login.type=jwt');
+  assert.deepEqual(await installedLogin(), { mount: 'accounts', type: 'jwt', audience: '' });
 });

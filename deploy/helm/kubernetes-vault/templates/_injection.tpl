@@ -38,7 +38,7 @@
   "resources" (toRawJson $resources)
   "matchingLimits" (and $injection.matchingLimits (include "kubernetes-vault.injection.texts" $injection.matchingLimits))
   "minRefresh" (and $injection.minRefresh (toRawJson $injection.minRefresh))
-  "login" (and $login.mount (dict "mount" $login.mount "audience" $login.audience "type" ($login.type | default "kubernetes") | toRawJson))
+  "login" (and $login.mount (dict "mount" $login.mount "audience" $login.audience "type" $login.type | toRawJson))
   "namespaceRoles" (and $roles.enabled (toRawJson $rolesForPods))
   "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
   "kvEngines" (toRawJson $injection.kvEngines)

@@ -126,28 +126,12 @@ yes
 {{- toJson $problems -}}
 {{- end -}}
 
-{{- /*
-Without a type, the token lasts up to a year, which is too long for a JWT mount. An existing installation keeps that lifetime,
-because ten minutes would end the renewals on a Kubernetes mount. So the type is required only if the cluster shows that this
-installation is new. .Release.IsInstall doesn't prove that: it is also true under Argo CD and `helm template`, where lookup
-returns no list, and when Helm takes over existing objects.
-*/ -}}
+{{- /* No default is safe: a token of a year is too long for a JWT mount, and one of ten minutes ends the renewals on a Kubernetes mount. */ -}}
 {{- define "kubernetes-vault.problems.loginType" -}}
 {{- $problems := list -}}
 {{- $login := .Values.injection.login -}}
-{{- $api := "admissionregistration.k8s.io/v1" -}}
-{{- $lacksType := and (include "kubernetes-vault.injection.isUsed" .) $login.mount (not $login.type) -}}
-{{- if and $lacksType .Release.IsInstall (.Capabilities.APIVersions.Has (print $api "/ValidatingAdmissionPolicy")) -}}
-{{- with lookup $api "ValidatingAdmissionPolicy" "" "" -}}
-{{- $name := include "kubernetes-vault.injection.name" $ -}}
-{{- $isNew := true -}}
-{{- range .items -}}
-{{- if has .metadata.name (list $name (print $name "-inject-own-annotations")) }}{{ $isNew = false }}{{ end -}}
-{{- end -}}
-{{- if $isNew -}}
+{{- if and (include "kubernetes-vault.injection.isUsed" .) $login.mount (not $login.type) -}}
 {{- $problems = append $problems (printf "injection.login.type: is required with mount; run `vault auth list`, and write the Type of %s/: kubernetes, or jwt for jwt and oidc" (trimSuffix "/" (toString $login.mount))) -}}
-{{- end -}}
-{{- end -}}
 {{- end -}}
 {{- toJson $problems -}}
 {{- end -}}

@@ -80,7 +80,7 @@ spec:
       expression: "{'cpu': '250m', 'memory': '128Mi', 'ephemeral-storage': '64Mi'}"
     - name: minRefresh
       expression: "'30s'"
-    # {'mount': 'kubernetes', 'audience': 'vault'}: where pods log in with an existing role. Empty if they cannot.
+    # {'mount': 'kubernetes', 'type': 'kubernetes', 'audience': 'vault'}: where pods log in with an existing role. Empty if they cannot.
     - name: login
       expression: '{}'
     # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
