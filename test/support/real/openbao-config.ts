@@ -6,6 +6,12 @@ export const AUDIT_FILE = 'audit.log';
 /** The path of the audit device below `sys/audit/`. */
 export const AUDIT_DEVICE = 'requests';
 
+/** The first is OpenBao's, and the second Vault's. Each ignores the other. */
+const RAISED_JSON_LIMITS = {
+  max_request_json_strings: 3_000,
+  max_json_string_value_length: 2 ** 21,
+};
+
 /** The settings in OpenBao's configuration file. */
 export interface OpenBaoSetup {
   readonly address: string;
@@ -22,6 +28,7 @@ export interface OpenBaoSetup {
   readonly tls: boolean;
   readonly audit: boolean;
   readonly isPatient: boolean;
+  readonly hasRaisedLimits: boolean;
 }
 
 /** The text of the configuration file. The certificate and the data are in `folder`. */
@@ -37,10 +44,17 @@ export function openBaoConfig(setup: OpenBaoSetup, folder: ScratchFolder): strin
     tls_client_ca_file: folder.file('ca.crt'),
     tls_require_and_verify_client_cert: true,
   };
+  const listener = { ...tls, ...(setup.hasRaisedLimits && RAISED_JSON_LIMITS) };
   return JSON.stringify({
     storage: { [setup.storage]: setup.storage === 'raft' ? raft(setup, folder) : {} },
     listener: [
-      { tcp: { address: hostPort(setup.address, setup.port), cluster_address: cluster, ...tls } },
+      {
+        tcp: {
+          address: hostPort(setup.address, setup.port),
+          cluster_address: cluster,
+          ...listener,
+        },
+      },
       ...(setup.tls ? [{ tcp: strict }] : []),
     ],
     // Vault 1.20 and later refuse raft storage unless this is set. OpenBao never locks memory.
@@ -61,7 +75,12 @@ export function auditDevice(folder: ScratchFolder) {
 }
 
 /** The smallest multiplier gives the fastest election, but the leader then steps down after half a second without a quorum. */
-function raft({ port, isPatient }: OpenBaoSetup, folder: ScratchFolder) {
+function raft({ port, isPatient, hasRaisedLimits }: OpenBaoSetup, folder: ScratchFolder) {
   const multiplier = isPatient ? 10 : 1;
-  return { path: folder.file('data'), node_id: `node-${port}`, performance_multiplier: multiplier };
+  return {
+    path: folder.file('data'),
+    node_id: `node-${port}`,
+    performance_multiplier: multiplier,
+    ...(hasRaisedLimits && { max_entry_size: String(2 ** 21) }),
+  };
 }

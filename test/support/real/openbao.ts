@@ -24,6 +24,8 @@ export interface OpenBaoOptions {
   readonly audit?: boolean;
   /** Keep the active node through a pause of a few seconds, which a busy machine can cause. Elections take longer. */
   readonly isPatient?: boolean;
+  /** Accept requests and storage entries of at least twice the default size. */
+  readonly hasRaisedLimits?: boolean;
   /** Starts a proxy for the cluster port, and returns the port that the other nodes connect to instead. */
   readonly clusterProxy?: ((clusterPort: number) => Promise<number>) | undefined;
 }
@@ -104,7 +106,8 @@ export class OpenBao implements AsyncDisposable {
     const strictClusterPort = await freePort(address);
     const clusterProxyPort = await options.clusterProxy?.(clusterPort);
     const ports = { port, clusterPort, clusterProxyPort, strictPort, strictClusterPort };
-    const setup = { address, ...ports, addr, storage, tls, audit, isPatient };
+    const { hasRaisedLimits = false } = options;
+    const setup = { address, ...ports, addr, storage, tls, audit, isPatient, hasRaisedLimits };
     mkdirSync(folder.file('data'));
     folder.write('config.json', openBaoConfig(setup, folder));
     const inherited = first === undefined ? undefined : first.#ca;

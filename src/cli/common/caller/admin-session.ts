@@ -88,6 +88,11 @@ export class AdminSession implements AsyncDisposable {
     return answer === '' ? {} : fields(parseFields(path, answer).values['data']);
   }
 
+  /** Has Vault wrap the answer, which it then stores for a second. Nobody gets the wrapping token. */
+  async storeAnswerBriefly(path: string, body: Fields): Promise<undefined> {
+    await this.#send({ name: path, method: 'POST', path, body, wrappingTtlSeconds: 1 });
+  }
+
   async delete(path: string, options?: CallOptions): Promise<void> {
     await this.#send({ name: `delete ${path}`, method: 'DELETE', path }, options);
   }

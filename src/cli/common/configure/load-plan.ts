@@ -19,7 +19,7 @@ import { invocationOf } from '../access/invocation.ts';
 import { type SetupCommand, SetupError, type SetupOptions } from '../access/options/options.ts';
 import { optionWarnings } from '../access/options/rules.ts';
 import type { SetupPlan } from '../access/plan.ts';
-import { policySizeWarnings } from '../access/policy-size.ts';
+import { terraformSizeWarnings } from '../access/request-size.ts';
 import { findServer } from '../caller/server.ts';
 import { findInstallation, type Installation } from './installation.ts';
 import { clusterLimits } from './next-steps.ts';
@@ -59,7 +59,7 @@ export async function loadPlan(
     installed: installation?.settings,
   };
   if (!options.remove) {
-    const tooLarge = policySizeWarnings(plan, options.output === 'terraform');
+    const tooLarge = options.output === 'terraform' ? terraformSizeWarnings(plan) : [];
     for (const warning of [...optionWarnings(options), ...tooLarge]) warn(warning);
     for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
     const finding = await checkPodConnection(vault, variables, clock);

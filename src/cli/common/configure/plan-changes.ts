@@ -18,6 +18,7 @@ import { planPolicies, refuseUnmarkedPolicies } from './policies.ts';
 import { requireConsent } from './refusal.ts';
 import { planRoles, refuseUnlistedRoles } from './roles.ts';
 import type { Run, Situation } from './situation.ts';
+import { refuseTooLarge } from './size-limits.ts';
 import { planValues, refuseOtherClustersValues, type ValuesPlan } from './values.ts';
 import { readValuesFiles, requireWritable } from './values-files.ts';
 import { ignoreDenial, readVault, requirePermissions } from './vault-state.ts';
@@ -64,6 +65,7 @@ export async function planChanges(
     (one) => [`sys/auth/${one}/tune`, 'update', 'sudo'] as const,
   );
   await requirePermissions(session, isDryRun, tuned);
+  await refuseTooLarge(session, planned.steps);
   for (const change of isDryRun ? [] : planned.values.changes) {
     if ('file' in change) requireWritable(directory, change.file, change.kind === 'delete-file');
   }

@@ -10,6 +10,10 @@ const REASONS = [
   // Over a quota's rate, and then for the rest of its `block_interval`.
   ['rate-quota', /^429/, /rate limit quota/],
   ['lease-quota', /^429/, /lease count quota/],
+  // A listener's limits for a request's JSON. OpenBao answers with 400, and Vault with 500.
+  ['too-many-strings', /^[45]/, /exceeded maximum number of strings/],
+  ['string-too-long', /^[45]/, /JSON string value exceeds allowed length/],
+  ['json-too-large', /^[45]/, /JSON \w+ exceeds allowed|JSON input due to high complexity/],
   // The role of an auth method, or of an engine for databases or PKI. A missing mount is `no-mount`.
   ['role-missing', /^4/, /role "" does not exist|unknown role/i],
   ['no-mount', /^404/, /no handler for route/],

@@ -134,9 +134,12 @@ test('the prefix of the address takes precedence, and an error names the variabl
   assert.match((await setUp([FOR_PODS], variables)).said, /BAO_NAMESPACE is not a path/);
 });
 
-test('a grant of 9,999 database roles is accepted, with a warning about its policy', async () => {
+test('a grant of 9,999 database roles is accepted, with a warning for Terraform, which tries no limit', async () => {
   const variables = { ...FORWARDED, VAULT_CACERT: 'ca.crt' };
-  const { code, said } = await setUp([FOR_PODS, '-f', 'roles.yaml'], variables);
+  const { code, said } = await setUp(
+    [FOR_PODS, '-f', 'roles.yaml', '--output=terraform'],
+    variables,
+  );
   assert.equal(code, 0, said);
   assert.match(said, /^.*warning: the policy \S+-controllers is too large.*\n$/);
 });
