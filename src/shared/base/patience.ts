@@ -12,11 +12,14 @@ const MAX_WAIT_MS = 60_000;
 /** Vault sends Retry-After only if it is configured to, and rounds it down. Its quotas count by the second by default. */
 const MIN_PAUSE_MS = 1_000;
 const PROGRESS_EVERY_MS = 5_000;
+/** A standby usually lags for milliseconds. The pauses add up to 10 s, for one that is under load. */
+const LAG_PAUSES_MS = [0, 50, 100, 200, 400, 750, 1_500, 2_000, 2_000, 3_000];
 
 /** What the errors of requests to Vault and to the API server have in common. */
 interface Failure extends Error {
   /** `throttled` for a rate limit. */
   readonly kind?: string | undefined;
+  readonly status?: number | undefined;
   readonly retryAfterMs?: number;
 }
 
@@ -27,18 +30,42 @@ interface Failure extends Error {
 export type Patience = <T>(attempt: Attempt<T>) => Promise<T>;
 
 /**
- * Repeats a request at once after a failure that another node may not have, and waits for a rate limit.
+ * Repeats a request at once after a failure that another node may not have, and waits for a rate limit or for a
+ * standby that lags.
  * @param server such as `Vault`
  * @param progress gets a line now and then, while requests wait
  */
 export function patience(server: string, clock: Clock, progress: (line: string) => void): Patience {
   const waitForLimit = rateLimitQueue(server, clock, progress);
   const isLast = (attempts: number) => attempts === MAX_ATTEMPTS;
-  const mayRepeat = (error: unknown) => isRetryable(error) && !isThrottled(error);
+  const mayRepeat = (error: unknown) => isRetryable(error) && !isThrottled(error) && !isLag(error);
   return (attempt) =>
     waitForLimit(() =>
-      onAnyNode(clock, { isLast, mayRepeat, until: clock.now() + ATTEMPTS_MS }, attempt),
+      waitForStandby(clock, () =>
+        onAnyNode(clock, { isLast, mayRepeat, until: clock.now() + ATTEMPTS_MS }, attempt),
+      ),
     );
+}
+
+/**
+ * Repeats a request while a performance standby of Vault lacks the token or an earlier write. Such a standby has not
+ * run the request, so this is safe for any request.
+ * @throws the error of the last attempt
+ */
+export async function waitForStandby<T>(clock: Clock, attempt: () => Promise<T>): Promise<T> {
+  for (const pauseMs of LAG_PAUSES_MS) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!isLag(error)) throw error;
+    }
+    await pause(clock, pauseMs);
+  }
+  return await attempt();
+}
+
+function isLag(error: unknown): boolean {
+  return isRetryable(error) && error.kind === 'unavailable' && error.status === 412;
 }
 
 type Throttled = Failure & { readonly kind: 'throttled' };

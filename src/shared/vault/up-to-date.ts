@@ -25,12 +25,9 @@ const NAME = 'check that Vault answers from current data';
  * Vault stores a wrapped answer, so this is a write, and every token may make it. The path matters: a standby of
  * OpenBao 2.7 answers 500 instead of forwarding a wrapped request below `auth/token`, `sys/leases` or `sys/wrapping`.
  */
-const WRITE_MARKER: VaultRequest = {
-  name: NAME,
-  method: 'GET',
-  path: 'sys/internal/ui/mounts',
-  wrappingTtlSeconds: 60,
-};
+const ALL_MOUNTS = 'sys/internal/ui/mounts';
+/** A list of thousands of mounts is too large to store. This answer is small, but requires a permission under `sys/`. */
+const ONE_MOUNT = `${ALL_MOUNTS}/sys`;
 
 /** A node that has this write also has everything that Vault stored earlier. */
 interface Marker {
@@ -50,13 +47,14 @@ export async function upToDateClient(
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<VaultClient> {
-  const marker = await writeMarker(vault, WRITE_MARKER, signal && { signal });
+  const marker = await writeMarker(vault, 60, signal && { signal });
   return await clientAfter(vault, marker, clock, signal);
 }
 
 /**
  * Like `upToDateClient`, but for a command: a standby of OpenBao 2.7 or later that lags forwards the requests to the
- * active node, and the client can be used for an hour. Disposing removes the marker from Vault.
+ * active node, and the client can be used for an hour. Where Vault sends an index, the answers also reflect this client's
+ * last write. Disposing removes the marker from Vault.
  * @throws RetryableVaultError if the node that answers lags and doesn't forward, or Vault is failing
  */
 export async function forwardingClient(
@@ -67,7 +65,7 @@ export async function forwardingClient(
     send: (request, options) => vault.send({ ...request, forwardIfBehind: true }, options),
     close() {},
   };
-  const marker = await writeMarker(forwarding, { ...WRITE_MARKER, wrappingTtlSeconds: 3_600 });
+  const marker = await writeMarker(forwarding, 3_600);
   const removeMarker = async () => {
     const { wrappingToken: token, index } = marker;
     const request = { name: NAME, method: 'POST', path: 'sys/wrapping/unwrap', index } as const;
@@ -76,13 +74,31 @@ export async function forwardingClient(
   };
   try {
     return {
-      ...(await clientAfter(forwarding, marker, clock)),
+      ...followingOwnWrites(await clientAfter(forwarding, marker, clock)),
       [Symbol.asyncDispose]: removeMarker,
     };
   } catch (error) {
     await removeMarker();
     throw error;
   }
+}
+
+/** Without this, a standby could deny that a mount exists just after the client has enabled it. */
+function followingOwnWrites(vault: VaultClient): VaultClient {
+  let index: string | undefined;
+  return {
+    async send(request, options) {
+      let ofAnswer: string | undefined;
+      const onIndex = (found: string) => {
+        ofAnswer = found;
+        options?.onIndex?.(found);
+      };
+      const answer = await vault.send({ ...request, index }, { ...options, onIndex });
+      if (request.method !== 'GET') index = ofAnswer ?? index;
+      return answer;
+    },
+    close: () => vault.close(),
+  };
 }
 
 async function clientAfter(
@@ -108,14 +124,18 @@ async function clientAfter(
 
 async function writeMarker(
   vault: VaultClient,
-  request: VaultRequest,
+  wrappingTtlSeconds: number,
   options?: CallOptions,
 ): Promise<Marker> {
   let index: string | undefined;
   const onIndex = (found: string) => {
     index = found;
   };
-  const answer = await ask(vault, request, { ...options, onIndex }).catch(vaultFailure);
+  const request = { name: NAME, method: 'GET', wrappingTtlSeconds } as const;
+  const wrap = (path: string) =>
+    ask(vault, { ...request, path }, { ...options, onIndex }).catch(vaultFailure);
+  const small = await wrap(ONE_MOUNT);
+  const answer = isVaultError(small) && !small.retryable ? await wrap(ALL_MOUNTS) : small;
   if (isVaultError(answer)) throw asRetryable(answer);
   return { wrappingToken: new Secret(answer.object('wrap_info').text('token')), index };
 }
@@ -144,12 +164,12 @@ async function sendAfter(
   request: VaultRequest,
   options: CallOptions,
 ): Promise<string> {
-  const { index } = marker;
+  const index = request.index ?? marker.index;
   const answer = await vault.send({ ...request, index }, options).catch(vaultFailure);
   if (isVaultError(answer) && answer.retryable) throw showsLag(answer) ? lagError(answer) : answer;
   // Without an index, only the standbys of OpenBao 2.5 and 2.6 answer by themselves. The check usually takes the
   // connection that has just become free, and so reaches the same node. That is the best that those versions allow.
-  const lag = index === undefined ? await checkForMarker(vault, marker, options) : undefined;
+  const lag = marker.index === undefined ? await checkForMarker(vault, marker, options) : undefined;
   if (lag !== undefined) throw lag;
   if (isVaultError(answer)) throw answer;
   return answer;

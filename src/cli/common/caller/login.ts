@@ -3,7 +3,7 @@ import type { SecretReader } from '../../../pod/secrets/read/reader.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { fields } from '../../../shared/base/json.ts';
-import { rateLimitQueue } from '../../../shared/base/patience.ts';
+import { rateLimitQueue, waitForStandby } from '../../../shared/base/patience.ts';
 import { Secret } from '../../../shared/base/secret.ts';
 import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
 import { routesOf } from '../../../shared/vault/client/http-agents.ts';
@@ -21,6 +21,7 @@ import {
 import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { readCaPath } from './ca-path.ts';
+import { HEADERS_EXAMPLE, readHeaders } from './headers.ts';
 import { findServer, type Server } from './server.ts';
 import { storedTokens, tokenIn } from './token-sources.ts';
 
@@ -42,30 +43,43 @@ export interface Caller extends Disposable {
 type Connection = Omit<Caller['access'], 'login'>;
 
 /**
- * For a command that reads secrets. Its requests wait for a rate limit, and are repeated for no other reason, because
- * they may create leases.
+ * For a command that reads secrets. Its requests wait for a rate limit and for a standby that lags. They are repeated for
+ * no other reason, because they may create leases.
  * @throws InputError
  */
-export function logInAsReader(deps: VaultDeps): Promise<Caller> {
+export async function logInAsReader(deps: VaultDeps): Promise<Caller> {
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
   const waitForLimit = rateLimitQueue('Vault', deps.clock, progress, 'each');
-  return logInAsCaller(deps, (vault) => ({
-    send: (request, options) => waitForLimit(() => vault.send(request, options)),
+  const patient = (vault: VaultClient): VaultClient => ({
+    send: (request, options) =>
+      waitForLimit(() => waitForStandby(deps.clock, () => vault.send(request, options))),
+    close: () => vault.close(),
+  });
+  const caller = await logIn(deps, patient);
+  return { ...caller, access: { ...caller.access, vault: patient(caller.access.vault) } };
+}
+
+/**
+ * For a command that repeats its requests by itself.
+ * @throws InputError
+ */
+export function logInAsCaller(deps: VaultDeps): Promise<Caller> {
+  return logIn(deps, (vault) => ({
+    send: (request, options) => waitForStandby(deps.clock, () => vault.send(request, options)),
     close: () => vault.close(),
   }));
 }
 
-/** @throws InputError */
-export async function logInAsCaller(
+/** @param patient wraps the client for the first request, which a standby rejects until it knows a new token */
+async function logIn(
   deps: VaultDeps,
-  wrap = (vault: VaultClient) => vault,
+  patient: (vault: VaultClient) => VaultClient,
 ): Promise<Caller> {
   const server = findServer(deps.variables);
-  const direct = connect(deps, server);
-  const connection = { ...direct, vault: wrap(direct.vault) };
+  const connection = connect(deps, server);
   const close = () => connection.vault.close();
   try {
-    const { token, visibleMounts } = await findToken(connection, deps, server);
+    const { token, visibleMounts } = await findToken(patient(connection.vault), deps, server);
     // For a token with limited uses, the reader doesn't search for Vault namespaces below a mount that is denied.
     const login = {
       token,
@@ -84,7 +98,7 @@ export async function logInAsCaller(
 
 /** Returns the first token that Vault accepts. A token in an environment variable is the only one that is tried. */
 async function findToken(
-  connection: Connection,
+  vault: VaultClient,
   { variables, readFile, complain }: VaultDeps,
   server: Server,
 ): Promise<{ token: Secret; visibleMounts: string[] }> {
@@ -99,7 +113,7 @@ async function findToken(
       problems.push(`${source.name} ${token}`);
       continue;
     }
-    const visibleMounts = await listVisibleMounts(connection, token, server);
+    const visibleMounts = await listVisibleMounts(vault, token, server);
     if (visibleMounts) {
       for (const problem of problems)
         complain(`kubernetes-vault: using ${source.name}, because ${problem}\n`);
@@ -114,6 +128,7 @@ async function findToken(
 }
 
 function connect({ variables, readFile, clock }: VaultDeps, server: Server): Connection {
+  const headers = readHeaders(server);
   try {
     const address = readVaultAddress(server.get('ADDR') ?? '');
     if ('message' in address) throw new Error(`${server.nameOf('ADDR')} ${address.message}`);
@@ -127,6 +142,7 @@ function connect({ variables, readFile, clock }: VaultDeps, server: Server): Con
       clientCertificate: chain && key ? { chain, key: new Secret(key) } : undefined,
       serverName: server.get('TLS_SERVER_NAME'),
       routes: routesOf(variables),
+      headers,
     };
     const issuer = { address: address.text, ca: () => options.ca };
     return { vault: createVaultClient(options, clock), role: 'you', issuer };
@@ -154,7 +170,7 @@ export async function isLoggedOut({ vault, login: { token } }: Caller['access'])
  * the caller may not read.
  */
 async function listVisibleMounts(
-  { vault }: Connection,
+  vault: VaultClient,
   token: Secret,
   server: Server,
 ): Promise<string[] | undefined> {
@@ -169,11 +185,16 @@ async function listVisibleMounts(
 }
 
 function remedyFor(error: VaultError, { nameOf, get }: Server): string {
-  const { kind, reason } = error;
+  const { kind, reason, status } = error;
   if (reason === 'sealed') return 'have a Vault administrator unseal it';
   if (reason === 'namespace-missing') return `correct ${nameOf('NAMESPACE')}`;
   if (reason === 'bad-certificate' && get('SKIP_VERIFY')) {
     return `this command ignores ${nameOf('SKIP_VERIFY')}, because it sends your token to the server. Set ${nameOf('CACERT')} to a file with the certificate of Vault's CA. If Vault's certificate is for another host name, as with a port forward, set ${nameOf('TLS_SERVER_NAME')} to that name`;
+  }
+  if (kind === 'malformed' && (status === 401 || status === 403)) {
+    return get('HEADERS')
+      ? `a gateway in front of Vault seems to reject the request: check the credentials in ${nameOf('HEADERS')}`
+      : `a gateway in front of Vault seems to reject the request. If it requires a header, set ${nameOf('HEADERS')} to ${HEADERS_EXAMPLE}`;
   }
   // On a workstation, a Vault that can't be reached is most likely a wrong address or CA.
   return isTemporary(error) && kind !== 'unreachable'

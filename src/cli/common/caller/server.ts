@@ -11,6 +11,7 @@ const SETTINGS = [
   'NAMESPACE',
   'TOKEN',
   'TOKEN_PATH',
+  'HEADERS',
   'CACERT',
   'CACERT_BYTES',
   'CAPATH',

@@ -14,6 +14,9 @@ export const DEFAULT_DEADLINE_MS = 10_000;
 const INDEX_MS = 10_000;
 /** A standby redirects to the active node with these. Method and body stay the same. */
 const REDIRECTS: readonly number[] = [301, 302, 307, 308];
+/** These answers take about 500 bytes for each mount, and a Vault can have tens of thousands. */
+const MOUNT_LISTS: readonly string[] = ['sys/mounts', 'sys/auth', 'sys/internal/ui/mounts'];
+const MAX_MOUNT_LIST_MIB = 256;
 
 export interface VaultClientOptions extends Omit<AgentOptions, 'unverified'> {
   /** `http(s)://host:port`, with or without a path before `v1/`. */
@@ -21,6 +24,8 @@ export interface VaultClientOptions extends Omit<AgentOptions, 'unverified'> {
   /** Connections to use, instead of ones of its own; what says how to connect has no effect then. */
   readonly agents?: VaultAgents;
   readonly namespace?: string | undefined;
+  /** For a gateway in front of Vault, by their names in lower case. Error texts never repeat the values. */
+  readonly headers?: ReadonlyMap<string, Secret> | undefined;
   /** Called before each request without a token of its own, so that a new token is used at once. */
   readonly token?: () => Secret | undefined;
   /** Hears how each request has ended. There is no error after a success. */
@@ -55,7 +60,7 @@ export interface VaultRequest {
 export interface CallOptions {
   /** For the whole call, with a redirect and the attempts at other nodes; 10,000 by default. */
   readonly deadlineMs?: number;
-  /** 1 by default. Only a command that lists all of Vault's tokens or entities needs more. */
+  /** 1 by default, and more for a list of mounts. A command that lists all of Vault's tokens or entities needs more too. */
   readonly maxAnswerMiB?: number;
   readonly signal?: AbortSignal;
   /** Gets the Date header of the answer: the time by Vault's clock. */
@@ -80,18 +85,22 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
   const { address, namespace, onEnd, patiently } = options;
   const agents = options.agents ?? vaultAgents(options);
   const withFailover = failover(clock, options.onFailover);
+  const gateway = gatewayHeaders(options.headers);
   let last = { index: '', until: 0 };
   const send = async (request: VaultRequest, callOptions: CallOptions = {}) => {
-    const { deadlineMs = DEFAULT_DEADLINE_MS, maxAnswerMiB, signal, onDate, onIndex } = callOptions;
+    const { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate, onIndex } = callOptions;
     const { name, method, path } = request;
+    const maxAnswerMiB =
+      callOptions.maxAnswerMiB ?? (MOUNT_LISTS.includes(path) ? MAX_MOUNT_LIST_MIB : undefined);
     const token = request.token === 'none' ? undefined : (request.token ?? options.token?.());
     const recent = request.upToDate && clock.now() < last.until ? last.index : undefined;
     const headers = {
+      ...gateway.headers,
       ...headersOf(request, token, namespace),
       ...requiring(request.index ?? recent),
     };
     const body = request.body === undefined ? undefined : encodeBody(request.body);
-    const secrets = secretsOf(request, token);
+    const secrets = [...secretsOf(request, token), ...gateway.secrets];
     const leaves = (answer: HttpAnswer) => leavesNode(errorOfAnswer(name, answer, secrets, path));
     const call = { method, body, maxAnswerMiB, signal, leavesNode: leaves };
     const attempt = async (deadlineAt: number, connectMs: number | undefined) => {
@@ -152,6 +161,16 @@ export function commonHeaders(namespace: string | undefined): Record<string, str
     // A Vault Agent or Proxy between may insist on it, as a guard against forged requests.
     'x-vault-request': 'true',
     ...(namespace === undefined ? {} : { 'x-vault-namespace': namespace }),
+  };
+}
+
+function gatewayHeaders(given: ReadonlyMap<string, Secret> = new Map()) {
+  const revealed = [...given].map(([name, value]) => [name, value.reveal()] as const);
+  // A gateway's error may quote a credential without its scheme or its cookie's name, as in `Bearer X` or `session=X`.
+  const parts = revealed.flatMap(([, value]) => value.split(/[\s=;,"]+/));
+  return {
+    headers: Object.fromEntries(revealed),
+    secrets: [...given.values(), ...parts.map((part) => new Secret(part))],
   };
 }
 

@@ -81,3 +81,11 @@ test('a pause that would end after that minute is not begun', async () => {
   const { attempts, failed } = await run(1, () => throttled(3_600_000));
   assert.deepEqual([attempts, failed], [[0], 1]);
 });
+
+test('a standby that lags is asked again soon, and for 10 s', async () => {
+  const lag = new RetryableVaultError('unavailable', 'ask', 'HTTP 412', { status: 412 });
+  const brief = await run(1, (now) => (now < 100 ? lag : undefined));
+  assert.deepEqual([brief.attempts, brief.failed], [[0, 0, 50, 150], 0]);
+  const stalled = await run(1, () => lag);
+  assert.deepEqual([stalled.attempts.at(-1), stalled.failed], [10_000, 1]);
+});

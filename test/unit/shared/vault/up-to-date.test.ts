@@ -9,7 +9,8 @@ import { checkAnswer } from '../../../../src/shared/vault/client/vault-error.ts'
 import { upToDateClient } from '../../../../src/shared/vault/up-to-date.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
-const WRITE = 'sys/internal/ui/mounts';
+const WRITE = 'sys/internal/ui/mounts/sys';
+const LARGE_WRITE = 'sys/internal/ui/mounts';
 const CHECK = 'sys/wrapping/lookup';
 const READ = { name: 'read', method: 'GET', path: 'read' } as const;
 const UNKNOWN_MARKER = [400, 'wrapping token is not valid or does not exist'] as const;
@@ -81,10 +82,20 @@ test("Vault Enterprise's 412 is a lag, and a rate limit is not", async () => {
   await assert.rejects(client.send(READ), { kind: 'throttled' });
 });
 
-for (const path of [WRITE, CHECK]) {
-  test(`a refusal at ${path} is retryable, so that it can't pass for a revocation`, async () => {
+test('a token without any permission under sys/ wraps the list of mounts instead', async () => {
+  const { requests, refusals, open } = setUp();
+  refusals.set(WRITE, [403, 'preflight capability check returned 403']);
+  await open();
+  assert.deepEqual(
+    requests.map(({ path }) => path),
+    [WRITE, LARGE_WRITE, CHECK],
+  );
+});
+
+for (const paths of [[WRITE, LARGE_WRITE], [CHECK]]) {
+  test(`a refusal at ${paths[0]} is retryable, so that it can't pass for a revocation`, async () => {
     const { refusals, open } = setUp();
-    refusals.set(path, [403, 'bad token']);
+    for (const path of paths) refusals.set(path, [403, 'bad token']);
     await assert.rejects(open(), { retryable: true });
   });
 }
