@@ -303,7 +303,7 @@ test('if-equal takes only an equal Secret, and a party that keeps changing it is
   });
 });
 
-test("the last release's image takes nothing for if-equal, and the two images keep each other's Secrets", async () => {
+test("the last release's image and this one keep each other's Secrets, and take over none that differs", async () => {
   const unequal = await kube.request('POST', pathOf(''), {
     metadata: { name: 'unequal' },
     stringData: { password: 'theirs' },

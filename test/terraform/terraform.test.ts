@@ -283,7 +283,6 @@ test('Terraform applies the file, also over that of the last release, and a runn
   const values = parse(await fresh.run('output -raw kubernetes_vault_fresh_values'));
   assert.equal(values.namespaceRoles.managedBy, 'terraform');
 
-  // The folder overlaps that of `fresh`, which the last release allowed.
   using upgraded = await Tofu.initialized(vault, 'terraform');
   const checkout = await formerCheckout(upgraded.folder.path);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));

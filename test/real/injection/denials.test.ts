@@ -46,7 +46,7 @@ function withMetadata(object: KubeObject, metadata: object): KubeObject {
 
 const inShop = (...args: string[]) => kubectl(['--namespace=shop', ...args], plane.laptop());
 
-/** They were created before the policy, as in an installation of the last release. */
+/** They were created before the policy was installed. */
 const EXISTING = Object.values(DENIED).map(({ object, corrected }, at) => ({
   object: withMetadata(object, { name: `old-${at}` }),
   corrected: withMetadata(corrected, { name: `old-${at}` }),

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { systemClock } from '../../../src/shared/base/clock.ts';
-import { answeringWithoutLists } from '../../support/doctor/answering-client.ts';
 import {
   assertOnlyDeliberate,
   checkOutLastRelease,
@@ -180,6 +179,10 @@ test('setup', async (t) => {
   const load: Command['load'] = async (checkout) => {
     type Setup = typeof import('../../../src/cli/setup/run-setup.ts');
     const { runSetup } = await moduleOf<Setup>(checkout, 'src/cli/setup/run-setup.ts');
+    // Each version recognizes only the errors of its own client.
+    type Client = typeof import('../../support/doctor/answering-client.ts');
+    const client = 'test/support/doctor/answering-client.ts';
+    const { answeringWithoutLists } = await moduleOf<Client>(checkout, client);
     return async (input) => {
       let said = '';
       const code = await runSetup(

@@ -21,4 +21,12 @@ interface DeliberateDifference {
   readonly because: string;
 }
 
-export const DELIBERATE: readonly DeliberateDifference[] = [];
+export const DELIBERATE: readonly DeliberateDifference[] = [
+  {
+    subjects: ['kubernetes-vault'],
+    input: /^injection\.login\.mount /,
+    outcome: /injection\.login\.type: is required/,
+    reason: 'a wrong result was corrected',
+    because: "Without a type, a JWT mount accepted a pod's token for up to a year.",
+  },
+];

@@ -13,6 +13,7 @@ import {
   VALUES_FILES,
 } from '../../../support/chart/rendered-chart.ts';
 import { execute, type Output } from '../../../support/execute.ts';
+import { TODAY } from '../../../support/former/comparison.ts';
 import { formerCheckout, formerDist } from '../../../support/former/former-dist.ts';
 import { agentPod, ourPod, SERVED } from '../../../support/inject/pods.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
@@ -43,7 +44,12 @@ for (const name of ['shop', 'strict', 'kubernetes-vault']) {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
 }
 await kubectl(['label', 'namespace', 'shop', 'strict', 'default', `${AGENT_LABEL}=enabled`], admin);
-const values = ['--values', VALUES_FILES.get('injection') ?? '', '--set=initImage.tag=9.9.9'];
+const values = [
+  `--values=${VALUES_FILES.get('injection')}`,
+  '--set=initImage.tag=9.9.9',
+  // No kubelet would run the pods of the upgrade check.
+  '--set=upgradeCheck.enabled=false',
+];
 const formerChart = join(formerDeploy, 'helm/kubernetes-vault');
 await helm.run('install', formerChart, ...values, '--set=watchNamespace=shop');
 await inEffect('shop');
@@ -92,20 +98,17 @@ test("that release's `inject` does the same with today's policies as today's", a
 
 test('during and after a rollback, both kinds of pods are what they were, even if kubectl has changed a field', async () => {
   await kubectl(['scale', 'deployment', '--all', '-n', 'kubernetes-vault', '--replicas=5'], admin);
-  const changelog = readFileSync(join(import.meta.dirname, '../../../../CHANGELOG.md'), 'utf8');
-  const flags = /With Helm 4, add `(.+?)`/.exec(changelog)?.[1] ?? assert.fail('no flags');
+  const guide = readFileSync(join(TODAY, 'docs/how-to/upgrading.md'), 'utf8');
+  const flags = /With Helm 4, add `(.+?)`/.exec(guide)?.[1] ?? assert.fail('no flags');
   await podsStay('shop', before, async () => {
     await helm.run('rollback', '1', ...flags.split(' '));
     await until('the rollback is in effect', async () => !(await isServed(SERVED.agent, 'strict')));
   });
   assert.deepEqual(await namesAt(POLICIES), [NAME, AGENT_NAME, ...OTHER_NAMES]);
-  const left = await kubectl(['get', 'validatingadmissionpolicies', '--output=name'], admin);
-  assert.doesNotMatch(left.stdout, /-errors$/m);
 });
 
 test("injection.agentAnnotations=false removes the injector's policy and its warnings, and no other", async () => {
-  // No kubelet would run the pods of the upgrade check.
-  await helm.run('upgrade', CHART, ...values, '--set=upgradeCheck.enabled=false');
+  await helm.run('upgrade', CHART, ...values);
   assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME, ...OTHER_NAMES]);
   await helm.run('upgrade', CHART, '--reuse-values', '--set=injection.agentAnnotations=false');
   assert.deepEqual(
@@ -117,7 +120,7 @@ test("injection.agentAnnotations=false removes the injector's policy and its war
   );
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
   await until('there is no warning', async () => (await warningsOf(UNSUPPORTED)) === '');
-  assert.deepEqual(withoutLivenessProbe(await admitted(SERVED.variables)), before[0]);
+  assert.deepEqual(await admitted(SERVED.variables), before[0]);
   assert.match(
     await warningsOf(ourPod({ env: 'A' })),
     quoting('deploy/policies/pieces/workload-errors.yaml', 'has the line', / "A"/),
@@ -157,15 +160,7 @@ async function bothPods(namespace: string): Promise<KubeObject[]> {
     [SERVED.variables, SERVED.agent].map((pod) => admitted(pod, namespace)),
   );
   for (const { spec } of pods) assert.equal(spec.initContainers[0].name, 'kubernetes-vault');
-  return pods.map(withoutLivenessProbe);
-}
-
-/** The one intended difference: the last release's sidecar has no liveness probe. */
-function withoutLivenessProbe(pod: KubeObject): KubeObject {
-  const [ours] = pod.spec.initContainers;
-  delete ours.livenessProbe;
-  ours.env = ours.env.filter(({ name }: KubeObject) => name !== 'LIVENESS_PERIOD');
-  return pod;
+  return pods;
 }
 
 /** Admits both pods again and again while `change` runs, and once more afterwards. */

@@ -1,6 +1,6 @@
 /**
- * Today's script and that of the last release leave the same bytes in two equal Vaults, over a series of random access
- * files and edits by hand. Today's also finds nothing to change in the other one's Vault.
+ * One Vault gets a series of random access files and edits by hand with the last release's script, and then an upgrade by
+ * today's. It ends up with the same bytes as a Vault that has only ever seen today's script.
  */
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
@@ -9,14 +9,13 @@ import { test } from 'node:test';
 import { POLICY_MARKER } from '../../../../src/cli/common/access/marks.ts';
 import { type Random, systemClock } from '../../../../src/shared/base/clock.ts';
 import { forEachSeed } from '../../../simulation/seeds.ts';
-import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
-import { answeringWithoutLists } from '../../../support/doctor/answering-client.ts';
 import { checkOutLastRelease, TODAY } from '../../../support/former/comparison.ts';
+import { installFormerCli } from '../../../support/former/former-cli.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { type OpenBao, startOpenBao } from '../../../support/real/openbao.ts';
 import { pick, seededRandom } from '../../../support/seeded-random.ts';
 import { Administrator, kvOn } from '../../../support/setup.ts';
-import { portableState, stateInVault, valuesFilesOf } from '../../../support/setup-state.ts';
+import { portableState, valuesFilesOf } from '../../../support/setup-state.ts';
 import { type TokenIssuer, tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 2);
@@ -44,6 +43,10 @@ interface Input {
 async function scriptOf(checkout: string, vault: OpenBao, { file, issuer }: Input) {
   type Setup = typeof import('../../../../src/cli/setup/run-setup.ts');
   const { runSetup }: Setup = await import(join(checkout, 'src/cli/setup/run-setup.ts'));
+  // Each version recognizes only the errors of its own client.
+  type Client = typeof import('../../../support/doctor/answering-client.ts');
+  const client = join(checkout, 'test/support/doctor/answering-client.ts');
+  const { answeringWithoutLists }: Client = await import(client);
   const cluster = [
     { gitVersion: 'v1.37.0' },
     { metadata: { uid: `uid-of-${Reflect.get(file, 'cluster')}` } },
@@ -134,52 +137,43 @@ async function run(administrator: Administrator, script: string, flags: string) 
   );
 }
 
-/** The last release doesn't generate this value. */
-function withoutKvEngines(values: KubeObject): KubeObject {
-  const { kvEngines: _, ...injection } = values['injection'];
-  return { ...values, injection };
-}
-
-async function assertNothingToChange(former: Administrator, cluster: string, input: Input) {
+/** Runs today's script in a copy of the directory in which the last release's has run. */
+async function upgraded(former: Administrator, input: Input): Promise<Administrator> {
   const upgrader = new Administrator(formerVault);
   for (const [name, text] of valuesFilesOf(former)) upgrader.folder.write(name, text);
-  const before = await stateInVault(formerVault, cluster);
   assert.equal(await run(upgrader, await scriptOf(TODAY, formerVault, input), ''), undefined);
-  assert.deepEqual(await stateInVault(formerVault, cluster), before);
-  assert.deepEqual([...valuesFilesOf(upgrader).keys()], ['values.own.yaml', 'values.setup.yaml']);
+  return upgrader;
 }
 
-test('the same access files and edits give the same objects in Vault, and the same values', async (t) => {
-  const count = { runs: 0, refused: 0 };
+test('after an upgrade, the same access files and edits give the same objects in Vault, and the same values', async (t) => {
+  const count = { runs: 0, refused: 0, upgrades: 0 };
   await forEachSeed(SEEDS, async (seed) => {
     const [cluster, random] = [`seed${seed}`, seededRandom(seed)];
     const [former, today] = [new Administrator(formerVault), new Administrator(todaysVault)];
+    await installFormerCli(former);
     const state = (vault: OpenBao) => portableState(vault, cluster);
+    let applied: Input | undefined;
     for (const input of randomInputs(cluster, random)) {
       const policies = Object.keys(await state(formerVault)).filter((key) => !key.includes('/'));
       const edit = policies.length > 0 ? randomEdit(cluster, policies, random) : ':';
       await Promise.all([former.types(edit), today.types(edit)]);
-      const flags = random() < 0.5 ? '--rules-checked' : '';
-      const script = await scriptOf(LAST_RELEASE, formerVault, input);
-      const now = await run(
-        today,
-        await scriptOf(TODAY, todaysVault, input),
-        `${flags} --as-given=folder`,
-      );
-      let before = await run(former, script, flags);
-      const [, takeOver] = /To take the mounts over.*?: (.+)/.exec(before ?? '') ?? [];
-      if (takeOver && now === undefined) {
-        await former.types(takeOver);
-        before = await run(former, script, flags);
-      }
-
-      count.runs += 1;
+      const flags = `${random() < 0.5 ? '--rules-checked' : ''} --as-given=folder`;
+      const now = await run(today, await scriptOf(TODAY, todaysVault, input), flags);
+      const before = await run(former, await scriptOf(LAST_RELEASE, formerVault, input), flags);
       assert.equal(now === undefined, before === undefined, `${edit}\n${before}\n${now}`);
-      assert.deepEqual(await state(todaysVault), await state(formerVault));
-      assert.deepEqual(withoutKvEngines(today.values()), former.values());
-      if (now === undefined) await assertNothingToChange(former, cluster, input);
-      else count.refused += 1;
+      applied = now === undefined ? input : undefined;
+      count.runs += 1;
+      if (applied === undefined) count.refused += 1;
     }
+    if (applied === undefined) return;
+
+    const upgrader = await upgraded(former, applied);
+    assert.deepEqual(await state(formerVault), await state(todaysVault));
+    assert.deepEqual(upgrader.values(), today.values());
+    count.upgrades += 1;
   });
-  t.diagnostic(`${count.runs} runs, of which both versions refuse ${count.refused}`);
+  assert.ok(count.upgrades > 0, 'each series ends with a refusal, so nothing was compared');
+  t.diagnostic(
+    `${count.runs} runs, of which both versions refuse ${count.refused}, and ${count.upgrades} upgrades`,
+  );
 });

@@ -139,8 +139,9 @@ test('with vault-on-change, the probe follows the annotations and its author', a
   );
   const slowed = await injectedAndChanged(ourPod(RESTART), probe({ timeoutSeconds: 19 }));
   assert.equal(app(await injected(policy, slowed)).livenessProbe.timeoutSeconds, 19);
-  const fromLastRelease = await injectedAndChanged(tcp, probe({ timeoutSeconds: 2 }));
-  assert.deepEqual(await injected(policy, fromLastRelease), await injected(policy, tcp));
+  // A manifest that 1.0.0 has injected has this timeout.
+  const stored = await injectedAndChanged(tcp, probe({ timeoutSeconds: 2 }));
+  assert.deepEqual(await injected(policy, stored), await injected(policy, tcp));
 });
 
 test('a probe that cannot be followed is named', async () => {
