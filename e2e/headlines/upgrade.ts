@@ -1,4 +1,4 @@
-/** The README's commands, the changelog's steps and the page on upgrades, while an app and a writer of the last release are running. */
+/** The commands of docs/how-to/upgrading.md, while an app and a writer of the last release are running. */
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -18,7 +18,7 @@ import type { Team } from './team.ts';
 
 const WRITER = 'app.kubernetes.io/name=vault-secrets';
 
-const changelog = (heading: string): Passage => ({ page: 'CHANGELOG.md', heading });
+const upgrading = (heading: string): Passage => guide('how-to/upgrading', heading);
 
 export function upgrade(team: Team): void {
   const { installation, reader, namespace } = team;
@@ -40,13 +40,14 @@ export function upgrade(team: Team): void {
     }),
   );
 
-  test('the README’s commands work with a private registry, and new pods are served meanwhile', async (t) => {
+  test('the guide’s commands, which are the README’s, work with a private registry, and new pods are served meanwhile', async (t) => {
     const pods = async () => (await podsOf(namespace, '')).map(({ metadata }) => metadata.uid);
     const running = await pods();
-    const [prepare = '', install = ''] = INSTALL_COMMANDS.split(/^(?=kubernetes-vault apply)/m);
-    assert.equal(commandsIn(passage(changelog('5. Upgrade the controllers'))), install);
+    const prepare = commandsIn(passage(upgrading('Get the new version'))).replace('git pull\n', '');
+    const install = commandsIn(passage(upgrading('Upgrade the controllers')));
+    assert.equal(prepare + install, INSTALL_COMMANDS);
+    assert.match(await installation.admin.types(upgrading('Test the installation')), /\D0 failed/);
     const pushed = await installation.admin.typed(`exec 2>&1\n${prepare}`);
-    assert.match(await reader.types(changelog('2. Check the apps')), /no errors found/);
     const applying = installation.admin.typed(`exec 2>&1\n${install}`);
     const printed = await whileNewPodsAreServed(team, applying);
     t.diagnostic(pushed + printed);
@@ -73,10 +74,7 @@ export function upgrade(team: Team): void {
     const secret = () =>
       team.kubectl('get', 'secret/settings', '-o=jsonpath={.metadata.uid} {.data}');
     const former = await secret();
-    const writers = changelog('6. Upgrade the writers');
-    const asAlways = guide('how-to/upgrading', 'Upgrade a writer');
-    assert.equal(commandsIn(passage(writers)), commandsIn(passage(asAlways)));
-    await reader.types(writers);
+    await reader.types(upgrading('Upgrade a writer'));
     await readyPods(namespace, WRITER, 1);
     assert.equal(await secret(), former);
     await rolling.serves('second');
@@ -91,9 +89,7 @@ export function rollback(team: Team): void {
   test('the app keeps running, and new pods are served meanwhile', async () => {
     const running = await pods();
     const { admin } = team.installation;
-    const back = guide('how-to/upgrading', 'Roll back');
-    assert.equal(commandsIn(passage(changelog('Roll back to 1.0.0'))), commandsIn(passage(back)));
-    await whileNewPodsAreServed(team, admin.types(back));
+    await whileNewPodsAreServed(team, admin.types(upgrading('Roll back')));
     assert.equal(await runningVersion(), FORMER_VERSION);
     assert.deepEqual(await pods(), running);
   });

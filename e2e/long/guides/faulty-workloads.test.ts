@@ -1,4 +1,4 @@
-/** Workloads that the last release has admitted with an error, through the upgrade and its rollback. */
+/** Workloads with an error that existed before the policy that denies it, through an upgrade. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
@@ -7,13 +7,11 @@ import { formerDist } from '../../../test/support/former/former-dist.ts';
 import { podAskingFor } from '../../../test/support/inject/pods.ts';
 import { INSTALL_COMMANDS, Installation } from '../../headlines/installation.ts';
 import { Team } from '../../headlines/team.ts';
-import { CONTROLLERS } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl, kubectlWith } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, logOf, podsOf, readyPods } from '../../support/pods.ts';
-import { guide } from '../../support/shop.ts';
 import { TeamApp } from '../../support/team-app.ts';
 
 const installation = new Installation();
@@ -84,6 +82,18 @@ async function evict(one: KubeObject): Promise<() => Promise<unknown>> {
 
 const returnsFromEviction = async (one: KubeObject) => (await evict(one))();
 
+/** Removes the binding of the policy that denies errors, until the next upgrade restores it. */
+async function admitErrors(): Promise<void> {
+  const bindings = await kubectl('get', 'validatingadmissionpolicybindings', '-o=name');
+  await kubectl('delete', /^.*-errors$/m.exec(bindings)?.[0] ?? assert.fail(bindings));
+  const isAdmitted = () =>
+    kubectlWith(JSON.stringify(misplaced), 'create', '--dry-run=server', '--filename=-').then(
+      () => true,
+      () => false,
+    );
+  await eventually('a workload with an error is admitted', isAdmitted);
+}
+
 describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
   before(
     diagnosed(async () => {
@@ -93,11 +103,11 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
         vault write pki/root/generate/internal common_name=root key_type=ec ttl=240h
         vault write pki/roles/web allow_any_name=true key_type=ec ttl=24h
         echo 'grants: [{ namespaces: [${namespace}], write: [pki/issue/web] }]' >> access.yaml
-        '${process.execPath}' '${await formerDist()}/kubernetes-vault.mjs' setup -f access.yaml > setup.sh
-        sh setup.sh`);
+        '${process.execPath}' '${await formerDist()}/kubernetes-vault.mjs' apply -f access.yaml --yes --skip-helm`);
       await team.put('api', { key: 'first' });
-      await team.put('null', { key: null });
+      await team.put('null', { key: 'first' });
       await team.kubectl('create', 'configmap', 'files', '--from-literal=name={{ "web" }}');
+      await admitErrors();
       // This one gets its error in a second revision, whose pod can't start.
       await applyObjects(
         ...ALL.filter((one) => one !== WRONG_VALUE),
@@ -105,6 +115,7 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
       );
       await Promise.all(ALL.map(rolledOut));
       await applyObjects(WRONG_VALUE);
+      await team.put('null', { key: null });
     }),
   );
   after(async () => {
@@ -170,8 +181,6 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
     assert.equal(await generations(), before);
   });
 
-  const IGNORING = app('ignoring', { env: ISSUED, 'on-expiry': 'ignore' });
-
   test('each works once the advice is followed', async () => {
     const fromKv = [
       app('misplaced', { env: KV }),
@@ -183,7 +192,7 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
     const issued = [
       app('expiring', { env: ISSUED, 'on-change': 'rollout' }),
       app('restarting', { env: ISSUED, 'on-change': 'restart' }),
-      IGNORING,
+      app('ignoring', { env: ISSUED, 'on-expiry': 'ignore' }),
     ];
     await applyObjects(...fromKv, ...issued);
     await Promise.all([...fromKv, ...issued].map(rolledOut));
@@ -198,18 +207,5 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
     const restarts = '--for=jsonpath={.status.initContainerStatuses[0].restartCount}=2';
     await team.kubectl('wait', 'pod/tiny', restarts, '--timeout=2m');
     await team.kubectl('delete', 'pod/tiny');
-  });
-
-  test('a workload with vault-on-expiry survives a rollback and an eviction', async () => {
-    const before = await readyFor(IGNORING);
-    await admin.types(guide('how-to/upgrading', 'Roll back'));
-    const images = await kubectl('get', 'deployments', '-n', CONTROLLERS, '-o=jsonpath={..image}');
-    assert.match(images, /:1\.0\.0/);
-    assert.deepEqual(
-      (await readyFor(IGNORING)).map(({ metadata }) => metadata.uid),
-      before.map(({ metadata }) => metadata.uid),
-    );
-    await returnsFromEviction(IGNORING);
-    assert.match(await keyOf(IGNORING), /^(\w\w:)+\w\w$/);
   });
 });

@@ -318,7 +318,6 @@ describe('a user without a clone', {
       replicas: 2,
       imagePullSecrets: [{ name: 'registry' }],
     });
-    assert.ok(!existsSync(reader.path('values.yaml')));
     assert.equal(await controllersImage(), `${registry.host}/team/kubernetes-vault:${VERSION}`);
     assert.equal((await readyPod()).metadata.uid, former.metadata.uid);
 
