@@ -132,11 +132,13 @@ export function errorOfAnswer(
   if (status >= 200 && status < 300) return undefined;
   const errors = errorsIn(body);
   const words = (errors ?? body).trim();
+  const reason = reasonOfAnswer(status, words, path);
+  const isMistakeOfCaller = reason === 'cidr-mismatch' || reason === 'invalid-parameter';
   const mayQuoteEngine =
-    (status === 500 && !/^(?:auth|sys)\//.test(path)) || path === 'sys/leases/renew';
+    (status === 500 && !isMistakeOfCaller && !/^(?:auth|sys)\//.test(path)) ||
+    path === 'sys/leases/renew';
   const text = mayQuoteEngine ? engineText(words, secrets) : sanitize(words, secrets);
   const detail = `HTTP ${status} from ${origin}${text === '' ? '' : `: ${text}`}`;
-  const reason = reasonOfAnswer(status, words, path);
   // A gateway's 500 must not count as the failure of an engine, which would show that Vault is running.
   const known = status === 500 && errors === undefined ? {} : { reason, status, words: text };
   const temporary = TEMPORARY.find((one) => status === one.status && errors?.includes(one.error));
@@ -155,7 +157,7 @@ export function errorOfAnswer(
       retryAfterMs,
     });
   }
-  if (status >= 500 && reason !== 'cidr-mismatch') {
+  if (status >= 500 && !isMistakeOfCaller) {
     // Even after 503: a Vault that is sealed amid a login has used the secret_id up (OpenBao 2.7).
     return new RetryableVaultError('unavailable', name, detail, { maybeDone: true, ...known });
   }

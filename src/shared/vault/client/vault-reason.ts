@@ -23,6 +23,9 @@ const REASONS = [
   ['mount-denied', /^403/, /preflight capability check/],
   // The CIDR blocks of a secret_id are not within those of its role.
   ['cidr-mismatch', /^[45]/, /failed to verify subset relationship between CIDR blocks/],
+  // A parameter can't be parsed, such as `ttl=1w`. OpenBao 2.7.4 answers with 500, and other servers with 400.
+  ['invalid-parameter', /^500/, /^Field canonicalization failed/],
+  ['role-name-too-long', /^400/, /role_name is longer than maximum/],
   // Vault counts this for the user lockout. Older versions say `invalid secret id`.
   ['secret-id-rejected', /^4/, /invalid (?:role or )?secret[ _]id/i],
   // OpenBao answers with 500, and Vault with 404.

@@ -145,6 +145,8 @@ const TOO_MANY_LEASES =
 const LAGS = 'required index state not present';
 const READ_ONLY = '1 error occurred:\n\t* cannot write to readonly storage\n\n';
 const DR_SECONDARY = 'path disabled in replication DR secondary mode';
+const UNPARSABLE =
+  'Field canonicalization failed: failed to get field "ttl": time: unknown unit "w" in duration "1w"';
 const CIDRS =
   'failed to verify subset relationship between CIDR blocks on the role ["10.0.0.0/8"] and CIDR blocks on the secret ID ["fd00::1/128"]';
 
@@ -160,6 +162,7 @@ for (const [what, reaction, kind, maybeDone] of [
   ['400 of a node that cannot write', json(errors(READ_ONLY), 400), 'unavailable', true],
   ['400 of a DR secondary', json(errors(DR_SECONDARY), 400), 'unavailable', false],
   ['500 for CIDR blocks beyond the role’s', json(errors(CIDRS), 500), 'rejected', undefined],
+  ['500 for a parameter that is not valid', json(errors(UNPARSABLE), 500), 'rejected', undefined],
   ['500', json(errors('internal error'), 500), 'unavailable', true],
   ['503 of a Vault sealed amid it', json(errors('Vault is sealed'), 503), 'unavailable', true],
   ['502 in HTML', { status: 502, body: '<h1>Bad Gateway</h1>' }, 'unavailable', true],
