@@ -263,10 +263,22 @@ export async function readCapabilities(
   token?: Secret,
 ): Promise<Capabilities[]> {
   const name = 'look up what the token may do';
-  const request = { name, method: 'POST', path: 'sys/capabilities-self', body: { paths } } as const;
+  const request = { name, method: 'POST', path: 'sys/capabilities-self' } as const;
   const asked = token === undefined ? request : { ...request, token, upToDate: true };
-  const data = (await ask(client, asked)).object('data');
-  return paths.map((path) => data.texts(path));
+  const capabilities: Capabilities[] = [];
+  for (const batch of capabilityBatches(paths)) {
+    const data = (await ask(client, { ...asked, body: { paths: batch } })).object('data');
+    capabilities.push(...batch.map((path) => data.texts(path)));
+  }
+  return capabilities;
+}
+
+/** By default, OpenBao refuses a request with more than 1,000 strings (`max_request_json_strings`). */
+const PATHS_PER_REQUEST = 500;
+
+/** Splits the paths, or the items that have one path each, into requests to `sys/capabilities-self`. */
+export function capabilityBatches<T>(items: readonly T[]): T[][] {
+  return [...Map.groupBy(items, (_, index) => Math.floor(index / PATHS_PER_REQUEST)).values()];
 }
 
 /** Whether one of these, or everything, is allowed. */

@@ -1,13 +1,11 @@
 /** Checks the administrator's token first, so that a missing permission doesn't leave a change half made. */
 import { elements } from '../../../shared/base/json.ts';
 import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
-import { allows } from '../../../shared/vault/token.ts';
+import { allows, capabilityBatches } from '../../../shared/vault/token.ts';
 import type { AdminSession } from './admin-session.ts';
 
 export type Permission = readonly [path: string, ...capabilities: string[]];
 
-/** Vault limits the size of a request's JSON. */
-const PATHS_PER_REQUEST = 500;
 const LOOKUP = 'sys/capabilities-self';
 
 /** Returns an indented rule for each path on which the token lacks a capability. */
@@ -16,9 +14,8 @@ export async function missingPermissions(
   required: readonly Permission[],
 ): Promise<string[]> {
   const held = new Map<string, unknown>();
-  const batches = Map.groupBy(required, (_, index) => Math.floor(index / PATHS_PER_REQUEST));
   try {
-    await vault.forEach('checking permissions', [...batches.values()], async (batch) => {
+    await vault.forEach('checking permissions', capabilityBatches(required), async (batch) => {
       const answer = await vault.write(LOOKUP, { paths: batch.map(([path]) => path) });
       for (const [path] of batch) held.set(path, answer[path]);
     });
