@@ -48,3 +48,12 @@ export async function restoreSetup(
       accessors.set(accessor, (await vault.request<KubeObject>('GET', path)).data.accessor);
   }
 }
+
+/** Turns the controllers' policy into that of versions 1.0.0 to 2.0.0, which differs in the rules for creating roles. */
+export function withFormerRoleRule(policy: string): string {
+  const rules = /# Create roles.*(?=# Mint)/s;
+  const stored = storedYaml('setup/1.0.0.vault.yaml')['sys/policies/acl/one-controllers'].policy;
+  const [, cluster] = /auth\/(\S+)-pods\/role/.exec(policy) ?? [];
+  const [former = ''] = rules.exec(stored) ?? [];
+  return policy.replace(rules, former.replaceAll('one-', `${cluster}-`));
+}

@@ -1,11 +1,18 @@
 # Written by make generate, from src/cli/common/access/policies.ts.
 
 # Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
+# OpenBao 2.7.4 compares each value in its second form. Vault 1.21 would store an empty value as "no limit".
 path "auth/quick-start-pods/role/+" {
   capabilities        = ["create"]
   required_parameters = ["token_policies", "token_period", "secret_id_num_uses", "secret_id_ttl"]
-  allowed_parameters  = { token_policies = ["quick-start-own-folder"], token_period = ["24h"], secret_id_num_uses = ["1"], secret_id_ttl = ["10m"] }
-  # Vault 1.21 and later take an empty value for a list with nothing forbidden in it, and would store "no limit".
+  allowed_parameters  = { token_policies = ["quick-start-own-folder", ["quick-start-own-folder"]], token_period = ["24h", 86400], secret_id_num_uses = ["1", 1], secret_id_ttl = ["10m", 600] }
+  denied_parameters   = { token_policies = ["", []], token_period = ["", []], secret_id_num_uses = ["", []], secret_id_ttl = ["", []] }
+}
+# Let the doctor try that with a role whose name no namespace can have, and delete that role again.
+path "auth/quick-start-pods/role/_doctor" {
+  capabilities        = ["create", "delete"]
+  required_parameters = ["token_policies", "token_period", "secret_id_num_uses", "secret_id_ttl"]
+  allowed_parameters  = { token_policies = ["quick-start-own-folder", ["quick-start-own-folder"]], token_period = ["24h", 86400], secret_id_num_uses = ["1", 1], secret_id_ttl = ["10m", 600] }
   denied_parameters   = { token_policies = ["", []], token_period = ["", []], secret_id_num_uses = ["", []], secret_id_ttl = ["", []] }
 }
 # Mint wrapped secret_ids, and destroy unused ones.

@@ -1,7 +1,9 @@
 /** Finds the roles, tokens and entity aliases of namespaces. Each is found without the others, so a run can resume anywhere. */
+
 import { NAMESPACE_ROLE_LIMITS } from '../../controller/delivery/namespace-roles.ts';
 import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
+import { TRIAL_ROLE } from '../../shared/wire/role-name.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
 import type { Installation } from './installation.ts';
 
@@ -69,7 +71,8 @@ export class Inventory {
   async #roles(isWanted: IsWanted): Promise<StoredRole[]> {
     const { pods, ownFolder, grantsPrefix } = this.#installation;
     const path = `auth/${pods}/role`;
-    const names = (await this.#vault.list(path)).keys.filter(isWanted);
+    const { keys } = await this.#vault.list(path);
+    const names = keys.filter((role) => role !== TRIAL_ROLE && isWanted(role));
     const roles: StoredRole[] = [];
     await this.#vault.forEach('reading roles', names, async (role) => {
       const settings = await this.#vault.read(`${path}/${role}`);

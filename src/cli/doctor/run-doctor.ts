@@ -39,6 +39,7 @@ import { examineRefusedPods } from './pod/variables.ts';
 import { startProgress } from './progress.ts';
 import { askControllers } from './status/ask-controllers.ts';
 import { statusFindings } from './status/status-findings.ts';
+import { examineAuthentication } from './vault/authentication.ts';
 import { examineLeaseMounts } from './vault/metadata-rights.ts';
 import { examineNamespaceRoles } from './vault/namespace-roles.ts';
 import { VaultPace } from './vault/pace.ts';
@@ -139,7 +140,7 @@ function credentialsFrom(variables: Environment, clock: Clock): KubeCredentials 
   }
 }
 
-/** Checks everything that pods need to get their credentials. Mints, issues and pushes nothing. */
+/** Checks everything that pods need to get their credentials. Pushes nothing, and leaves nothing behind in Vault. */
 async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
   const { settings, command, clock } = deps;
   const [cluster, vault] = await Promise.all([examineCluster(deps), examineVault(deps)]);
@@ -151,6 +152,7 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
   return [
     ...cluster.findings,
     ...vault.findings,
+    ...(await examineAuthentication(vault, settings)),
     ...(await examineNamespaceRoles(vault.client, cluster.client, settings, {
       clock,
       inUse: pods?.namespaceRoles,

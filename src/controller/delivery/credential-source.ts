@@ -102,6 +102,24 @@ export interface CredentialOptions {
   readonly bindToPodIp: 'off' | 'secret-id' | 'token';
 }
 
+/** The part of the controller's settings that decides how it mints. */
+interface CredentialSettings {
+  readonly vault: Omit<CredentialOptions, 'metadata'> & {
+    readonly secretIdMetadata: CredentialOptions['metadata'];
+  };
+  readonly tokens: { readonly keepAlive: boolean };
+}
+
+export function credentialOptions({ vault, tokens }: CredentialSettings): CredentialOptions {
+  return {
+    appRoleMount: vault.appRoleMount,
+    wrappingTtlSeconds: vault.wrappingTtlSeconds,
+    metadata: vault.secretIdMetadata,
+    keepAlive: tokens.keepAlive,
+    bindToPodIp: vault.bindToPodIp,
+  };
+}
+
 type MintContext = CredentialOptions & { readonly client: VaultClient };
 
 /**

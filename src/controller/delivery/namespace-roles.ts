@@ -15,7 +15,7 @@ export const NAMESPACE_ROLE_LIMITS = {
 
 /**
  * Returns the parameters with which a namespace's role is created. The controller's Vault policy allows exactly these
- * values, and Vault compares them as text, so it would refuse `86400` in place of `24h`.
+ * values, and most servers compare them as they were sent, so they would refuse `86400` in place of `24h`.
  * The controllers never change or delete a role, so it outlasts its namespace, and another `policy` applies only to new roles.
  */
 export function namespaceRoleParameters(policy: string): Readonly<Record<string, string>> {
@@ -59,10 +59,15 @@ export function withRoleCreation(
   // Pods share one request for each role. Vault would accept two concurrent creations, and the second would replace the
   // role_id.
   const creations = new Map<string, Promise<FinalVaultError | undefined>>();
+  const create = async (role: NamespaceRole) => {
+    const refusal = await createRole(deps.client, deps.policy, role);
+    if (refusal === undefined) deps.report({ kind: 'role-created', role });
+    return refusal;
+  };
   const createOnce = (role: NamespaceRole) => {
     const key = qualifiedName(role);
     return creations.getOrInsertComputed(key, () =>
-      createRole(deps, role).finally(() => creations.delete(key)),
+      create(role).finally(() => creations.delete(key)),
     );
   };
   return {
@@ -96,17 +101,19 @@ function isMountMissing(error: unknown): error is FinalVaultError {
   return error instanceof FinalVaultError && error.kind === 'missing' && !isRoleMissing(error);
 }
 
-function rolePath({ mount, name }: NamespaceRole): string {
+export function rolePath({ mount, name }: NamespaceRole): string {
   return `auth/${mount}/role/${name}`;
 }
 
 /**
- * Creates the role (Vault API: AppRole, "Create/Update AppRole").
+ * Creates the role (Vault API: AppRole, "Create/Update AppRole"). The doctor sends this request too.
+ * @param policy the one that the role gets
  * @returns Vault's error if it refuses, or else undefined
  * @throws RetryableVaultError
  */
-async function createRole(
-  { client, policy, report }: RoleCreationDeps,
+export async function createRole(
+  client: VaultClient,
+  policy: string,
   role: NamespaceRole,
 ): Promise<FinalVaultError | undefined> {
   const name = `create the role ${qualifiedName(role)}`;
@@ -117,7 +124,6 @@ async function createRole(
     if (error instanceof FinalVaultError) return error;
     throw error;
   }
-  report({ kind: 'role-created', role });
   return undefined;
 }
 

@@ -1,5 +1,6 @@
 /** Reads AppRoles without their role_ids. Vault API: AppRole, "List Roles" and "Read, Update, or Delete AppRole Properties". */
 import { elements, fields, fieldsIn } from '../base/json.ts';
+import { TRIAL_ROLE } from '../wire/role-name.ts';
 import type { VaultClient } from './client/vault-client.ts';
 import { vaultFailure } from './client/vault-error.ts';
 
@@ -19,7 +20,8 @@ export type RoleSetting = keyof typeof ROLE_SETTING_PATHS;
 
 /** @throws VaultError */
 export async function listRoles(client: VaultClient, mount: string): Promise<string[]> {
-  return elements(await readField(client, `auth/${mount}/role`, 'keys', 'list=true')).map(String);
+  const names = elements(await readField(client, `auth/${mount}/role`, 'keys', 'list=true'));
+  return names.map(String).filter((name) => name !== TRIAL_ROLE);
 }
 
 /**

@@ -61,10 +61,7 @@ export async function forwardingClient(
   vault: VaultClient,
   clock: Clock,
 ): Promise<VaultClient & AsyncDisposable> {
-  const forwarding: VaultClient = {
-    send: (request, options) => vault.send({ ...request, forwardIfBehind: true }, options),
-    close() {},
-  };
+  const forwarding = forwardingIfBehind(vault);
   const marker = await writeMarker(forwarding, 3_600);
   const removeMarker = async () => {
     const { wrappingToken: token, index } = marker;
@@ -83,8 +80,16 @@ export async function forwardingClient(
   }
 }
 
+/** A standby of OpenBao 2.7 or later that has not reached a request's index forwards the request to the active node. */
+export function forwardingIfBehind(vault: VaultClient): VaultClient {
+  return {
+    send: (request, options) => vault.send({ ...request, forwardIfBehind: true }, options),
+    close() {},
+  };
+}
+
 /** Without this, a standby could deny that a mount exists just after the client has enabled it. */
-function followingOwnWrites(vault: VaultClient): VaultClient {
+export function followingOwnWrites(vault: VaultClient): VaultClient {
   let index: string | undefined;
   return {
     async send(request, options) {

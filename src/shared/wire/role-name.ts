@@ -5,6 +5,12 @@ const MAX_LENGTH = 512;
 /** This is the pattern that Vault's AppRole paths use for `role_name`. */
 const PATTERN = /^[A-Za-z0-9_](?:[A-Za-z0-9_.-]*[A-Za-z0-9_])?$/;
 
+/**
+ * The role that the doctor creates and deletes, to try the controllers' permissions. No pod can get its role_id, because a
+ * namespace's name has no `_`. Lists of the namespaces' roles leave it out, since a doctor may be running or have been killed.
+ */
+export const TRIAL_ROLE = '_doctor' as RoleName;
+
 /** Returns the name as Vault stores it, or undefined if Vault would not accept it. */
 export function parseRoleName(text: string): RoleName | undefined {
   if (text.length > MAX_LENGTH || !PATTERN.test(text)) return undefined;

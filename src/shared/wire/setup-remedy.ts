@@ -39,3 +39,8 @@ export function setUpAgain(
 export function allowDatabaseRoles(mount: string, setup: KnownSetup): Advice {
   return advise`list ${mount} under database-roles in access.yaml, and ${setUpAgain(setup, { needsFile: true })}`;
 }
+
+/** The remedy if Vault denies the controllers a namespace's role. An older CLI writes a rule that OpenBao 2.7.4 can't match. */
+export function repairRoleCreation(mount: string, setup: KnownSetup | undefined): Advice {
+  return advise`${setUpAgain(setup)}, with a CLI of the controllers' version; if that changes nothing, remove your own values for namespaceRoles, and your own policy rules for auth/${mount}/role/`;
+}

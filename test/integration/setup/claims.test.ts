@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { TRIAL_ROLE } from '../../../src/shared/wire/role-name.ts';
 import { commandsIn, sectionOf } from '../../support/docs/markdown.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { AdminClient, RequestFailed } from '../../support/real/admin-client.ts';
@@ -168,7 +169,7 @@ const REFUSALS: Readonly<Record<string, readonly [path: string, body: object]>> 
   'another policy': ['new-1', { ...SHAPE, token_policies: 'admin' }],
   'another policy in a list': ['new-2', { ...SHAPE, token_policies: ['prod-own-folder', 'admin'] }],
   'another policy after a comma': ['new-3', { ...SHAPE, token_policies: 'prod-own-folder,admin' }],
-  'the old parameter policies': ['new-4', { ...SHAPE, policies: 'admin' }],
+  'the old parameter policies': ['new-4', { ...withoutPolicy, policies: 'admin' }],
   'an upper-case key': ['new-5', { ...SHAPE, TOKEN_POLICIES: 'admin' }],
   'a role without secret_ids': ['new-6', { ...SHAPE, bind_secret_id: false }],
   'a missing parameter': ['new-7', withoutPolicy],
@@ -209,7 +210,14 @@ let attempts = 0;
 /** Whether Vault has created the role. It must either refuse, or create one like that of `shop`. */
 async function creates(attempt: Attempt): Promise<boolean> {
   attempts += 1;
-  const [role, what] = [`attempt-${attempts}`, JSON.stringify(attempt)];
+  const isCreated = await createsAs(`attempt-${attempts}`, attempt);
+  assert.equal(await createsAs(TRIAL_ROLE, attempt), isCreated);
+  await vault.requestAs(controller, 'DELETE', `${ROLES}/${TRIAL_ROLE}`);
+  return isCreated;
+}
+
+async function createsAs(role: string, attempt: Attempt): Promise<boolean> {
+  const what = JSON.stringify(attempt);
   const type = attempt.isForm ? 'application/x-www-form-urlencoded' : 'application/json';
   const response = await fetch(`${vault.addr}/v1/${ROLES}/${role}?${attempt.query ?? ''}`, {
     method: 'POST',
@@ -279,14 +287,31 @@ for (const [key, good] of Object.entries(SHAPE)) {
   });
 }
 
-test('Vault denies the controllers the older names of parameters, and all further ones, even if they are empty', async () => {
-  const older = ['policies', 'period', 'bound_cidr_list'];
-  const further = ['role_name', 'role_id', 'bind_secret_id', 'local_secret_ids', 'token_type'];
-  for (const key of [...older, ...further]) {
+// OpenBao 2.7.4 drops an older name beside the newer one, and other servers deny the request.
+test('the older name of a parameter does not give a role another shape', async () => {
+  for (const key of ['policies', 'period']) {
+    const { [`token_${key}`]: _newer, ...others }: Record<string, string> = SHAPE;
+    for (const value of ['', [], null, 0, '1h', 'admin', ['prod-own-folder', 'admin']]) {
+      await creates(asJson({ ...SHAPE, [key]: value }));
+      assert.equal(await creates(asJson({ ...others, [key]: value })), false, key);
+    }
+  }
+});
+
+test('Vault denies the controllers all further parameters, even if they are empty', async () => {
+  const further = ['role_id', 'bind_secret_id', 'local_secret_ids', 'token_type'];
+  for (const key of [...further, 'bound_cidr_list']) {
     for (const value of ['', [], null, '24h', 'prod-own-folder']) {
       assert.equal(await creates(asJson({ ...SHAPE, [key]: value })), false, key);
     }
   }
+});
+
+test('the parameter role_name turns no request on another role', async () => {
+  const roleId = await roleIdFor('shop');
+  for (const role_name of ['', [], null, 'shop']) await creates(asJson({ ...SHAPE, role_name }));
+  await vault.requestAs(controller, 'DELETE', `${ROLES}/${TRIAL_ROLE}?role_name=shop`);
+  assert.equal(await roleIdFor('shop'), roleId);
 });
 
 test('no parameter of a mint gives a secret_id more time or more uses than its role allows', async () => {
@@ -297,7 +322,11 @@ test('no parameter of a mint gives a secret_id more time or more uses than its r
   let minted = 0;
   for (const body of bodies) {
     const secret_id = await pushed('shop', body).catch((error: unknown) => {
-      assert.ok(error instanceof RequestFailed && error.status === 400, String(error));
+      const isUnparsable = /Field canonicalization failed/.test(String(error));
+      assert.ok(
+        error instanceof RequestFailed && (error.status === 400 || isUnparsable),
+        String(error),
+      );
     });
     if (secret_id === undefined) continue;
     minted += 1;
@@ -311,6 +340,18 @@ test('no parameter of a mint gives a secret_id more time or more uses than its r
 test('the controllers can neither read a role_id nor delete a role', async () => {
   await assert.rejects(read(controller, `${ROLES}/shop/role-id`), DENIED);
   await assert.rejects(vault.requestAs(controller, 'DELETE', `${ROLES}/shop`), DENIED);
+});
+
+test('the doctor’s trial role gives nobody a role_id, and the controllers cannot change it', async () => {
+  const role = `${ROLES}/${TRIAL_ROLE}`;
+  await write(controller, role, SHAPE);
+  for (const token of [controller, await accountLogin({ namespace: 'shop' })])
+    await assert.rejects(read(token, `${role}/role-id`), DENIED);
+  await assert.rejects(write(controller, role, SHAPE), DENIED);
+  await assert.rejects(write(controller, `${role}/role-id`, { role_id: 'chosen' }), DENIED);
+  await assert.rejects(write(controller, `${role}/policies`, { token_policies: 'admin' }), DENIED);
+  await assert.rejects(write(controller, `${role}/secret-id`), DENIED);
+  await vault.requestAs(controller, 'DELETE', role);
 });
 
 function follow(heading: string) {

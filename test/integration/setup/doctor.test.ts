@@ -180,7 +180,11 @@ const FAULTS: Readonly<
     /^warning namespace-roles\.excess: .* create roles with other policies/,
   ],
   'controllers that may give roles a second policy': [
-    () => edited('controllers', (policy) => policy.replace('folder"]', 'folder", "admin"]')),
+    () => edited('controllers', (policy) => policy.replace('folder"]]', 'folder"], "admin"]')),
+    /^warning namespace-roles\.excess: .* create roles with other policies/,
+  ],
+  'controllers that may give roles a second policy in a list': [
+    () => edited('controllers', (policy) => policy.replace('folder"]]', 'folder"], ["admin"]]')),
     /^warning namespace-roles\.excess: .* create roles with other policies/,
   ],
   'controllers that may leave out a parameter': [

@@ -19,16 +19,24 @@ async function runBeside(values: string) {
   const administrator = new Administrator(vault);
   await restore(administrator, '1.0.0');
   administrator.folder.write('values.yaml', values);
-  const printed = await changesNothing(() => administrator.setsUp(plan, '2>&1'));
+  const printed = await administrator.setsUp(plan, '2>&1');
   return { left: valuesFilesOf(administrator).get('values.yaml'), printed };
 }
+
+test('only the controllers’ policy changes, and only once', async () => {
+  const { printed } = await runBeside(COPY);
+  assert.deepEqual(printed.match(/(?:write|create|update|delete) (?:the policy |auth\/)\S+/g), [
+    'write the policy one-controllers',
+  ]);
+  await changesNothing(() => new Administrator(vault).setsUp(plan));
+});
 
 for (const [kind, values] of Object.entries({
   'an unedited': COPY,
   'a checked-out': `---\n${COPY}`.replaceAll('\n', '\r\n'),
   'an empty': '',
 })) {
-  test(`Vault needs no change, and ${kind} values.yaml is deleted`, async () => {
+  test(`${kind} values.yaml is deleted`, async () => {
     const { left, printed } = await runBeside(values);
     assert.equal(left, undefined);
     assert.match(printed, /--wait -f values.setup.yaml -f values.own.yaml\n$/);

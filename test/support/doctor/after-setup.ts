@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
 import { setupValues } from '../../../src/cli/common/access/values.ts';
+import { examineAuthentication } from '../../../src/cli/doctor/vault/authentication.ts';
 import { examineLeaseMounts } from '../../../src/cli/doctor/vault/metadata-rights.ts';
 import { examineNamespaceRoles } from '../../../src/cli/doctor/vault/namespace-roles.ts';
 import { VaultPace } from '../../../src/cli/doctor/vault/pace.ts';
@@ -25,14 +26,22 @@ export interface World {
   readonly issuer?: string;
   readonly which?: RolesToExamine;
   readonly rollouts?: boolean;
+  /** Changes of the settings under `vault`, such as the address of a proxy. */
+  readonly connection?: object;
 }
 
 /** The findings that are not `ok`. */
 export async function doctorComplaints(
+  ...visit: Parameters<typeof doctorFindings>
+): Promise<string[]> {
+  return (await doctorFindings(...visit)).filter((one) => !one.startsWith('ok '));
+}
+
+export async function doctorFindings(
   vault: OpenBao,
   folder: ScratchFolder,
   plan: SetupPlan,
-  { roles, keys, issuer, which, rollouts = false }: World,
+  { roles, keys, issuer, which, rollouts = false, connection }: World,
 ): Promise<string[]> {
   const values = setupValues(plan, true);
   const { audience, ...login } = values.vault.auth.kubernetes;
@@ -40,7 +49,7 @@ export async function doctorComplaints(
   const jwt = keys[0].token({ namespace: plan.namespace, name: 'kubernetes-vault', audience });
   const tokenFile = folder.write('token', jwt);
   const config = {
-    vault: { addr: vault.addr, auth: { kubernetes: { ...login, tokenFile } } },
+    vault: { addr: vault.addr, auth: { kubernetes: { ...login, tokenFile } }, ...connection },
     kubernetes: { watchNamespace: '*', serviceNamespace: plan.namespace, service: 'controllers' },
     namespaceRoles,
     rollouts: { ...values.rollouts, enabled: rollouts },
@@ -48,14 +57,16 @@ export async function doctorComplaints(
   const settings = settingsOf(JSON.stringify(config), {}, { [tokenFile]: jwt });
   const jwks = keys.map((one) => createPublicKey(one.publicKeyPem).export({ format: 'jwk' }));
   await using atEnd = new AsyncDisposableStack();
-  const { findings, client } = await examineVault({
+  const examined = await examineVault({
     settings,
     variables: {},
     clock,
-    progress: assert.fail,
+    progress: (line) => assert.match(line, /rate limit/),
     vaultPace: new VaultPace(clock),
     atEnd,
   });
+  const { findings, client } = examined;
+  const ofLogin = await examineAuthentication(examined, settings);
   const ofRoles = await examineNamespaceRoles(
     client,
     answering({ keys: jwks, issuer }),
@@ -64,9 +75,7 @@ export async function doctorComplaints(
   );
   const ofKeepAlive = client ? [await examineKeepAlive(client, settings.namespaceRoles)] : [];
   const ofLeases = await examineLeaseMounts(client, settings);
-  return [...findings, ...ofRoles, ...ofLeases, ...ofKeepAlive]
-    .map(inShort)
-    .filter((one) => !one.startsWith('ok '));
+  return [...findings, ...ofLogin, ...ofRoles, ...ofLeases, ...ofKeepAlive].map(inShort);
 }
 
 export function changesIn(vault: OpenBao) {

@@ -1,4 +1,3 @@
-import { namespaceRoleParameters } from '../../../controller/delivery/namespace-roles.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
 import { ROLE_SETTING_PATHS } from '../../../shared/vault/role-settings.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
@@ -7,10 +6,12 @@ import {
   NAMESPACE_PLACEHOLDER,
   namespaceFolder,
 } from '../../../shared/wire/namespace-folder.ts';
+import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { COMMAND_MARK, connectionVariables, VARIABLES_MARK } from './marks.ts';
 import type { Grant } from './options/types.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
+import { creationLimits } from './role-creation.ts';
 
 /** What only Vault knows. `apply` passes placeholders for the accessors, and Terraform references to its resources. */
 export interface KnownToVault {
@@ -188,22 +189,28 @@ function rememberedInput({ invocation, vault }: PolicyPlan): string {
   return `${COMMAND_MARK}${invocation.command}\n${VARIABLES_MARK}${given.join(' ')}\n`;
 }
 
+function creationRule(path: string, capabilities: string, policy: string): string {
+  const { required, allowed, denied } = creationLimits(policy);
+  return `path "${path}" {
+  capabilities        = [${capabilities}]
+  required_parameters = ${required}
+  allowed_parameters  = ${allowed}
+  denied_parameters   = ${denied}
+}`;
+}
+
 function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
   const { accounts, pods, ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(
     plan.cluster.name,
   );
-  const shape = Object.entries(namespaceRoleParameters(ownFolder));
   const settings = Object.values(ROLE_SETTING_PATHS).map((path) =>
     rule(`auth/${pods}/role/+/${path}`, 'read'),
   );
   return `${rememberedInput(plan)}# Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
-path "auth/${pods}/role/+" {
-  capabilities        = ["create"]
-  required_parameters = [${shape.map(([name]) => `"${name}"`).join(', ')}]
-  allowed_parameters  = { ${shape.map(([name, value]) => `${name} = ["${value}"]`).join(', ')} }
-  # Vault 1.21 and later take an empty value for a list with nothing forbidden in it, and would store "no limit".
-  denied_parameters   = { ${shape.map(([name]) => `${name} = ["", []]`).join(', ')} }
-}
+# OpenBao 2.7.4 compares each value in its second form. Vault 1.21 would store an empty value as "no limit".
+${creationRule(`auth/${pods}/role/+`, '"create"', ownFolder)}
+# Let the doctor try that with a role whose name no namespace can have, and delete that role again.
+${creationRule(`auth/${pods}/role/${TRIAL_ROLE}`, '"create", "delete"', ownFolder)}
 # Mint wrapped secret_ids, and destroy unused ones.
 path "auth/${pods}/role/+/secret-id" {
   capabilities     = ["update"]

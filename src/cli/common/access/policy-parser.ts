@@ -11,8 +11,8 @@ export interface Rule {
   readonly deniedParameters: ReadonlyMap<string, readonly Value[]>;
 }
 
-/** Numbers and booleans are kept as text. */
-type Value = string | readonly Value[] | Block;
+/** Vault tells `600` from `"600"`, so whole numbers are numbers. Other numbers and booleans are kept as text. */
+type Value = string | number | readonly Value[] | Block;
 
 /** A list rather than a record, because a key such as `path` can be repeated. */
 interface Block {
@@ -70,7 +70,7 @@ function toRule(path: string, body: Value): Rule {
 
 /** In JSON, a block can also be written as a list of objects. */
 function entriesOf(value: Value): Block['entries'] {
-  if (typeof value === 'string') return [];
+  if (typeof value !== 'object') return [];
   return 'length' in value ? value.flatMap(entriesOf) : value.entries;
 }
 
@@ -99,6 +99,7 @@ function readAfterKey(tokens: string[]): Value {
 function readValue(tokens: string[], isJson: boolean): Value {
   const token = tokens.pop() ?? '';
   if (token === '{') return readBlock(tokens, isJson);
+  if (/^-?\d+$/.test(token)) return Number(token);
   if (token !== '[') return unquoted(token);
   const list: Value[] = [];
   while (tokens.length > 0 && tokens.at(-1) !== ']') list.push(readValue(tokens, isJson));

@@ -4,6 +4,7 @@
  * open something.
  */
 import { POLICY_MARKER } from '../access/marks.ts';
+import { withoutParsedValues } from '../access/role-creation.ts';
 import { difference } from './change.ts';
 import { pathOf, rulesAboveMarker, rulesIn, textBelowMarker } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
@@ -26,10 +27,10 @@ export function refuseLostRules(situation: Situation, name: string, text: string
   );
 }
 
-/** A rule still counts as there if it has only gained limits at its end. */
+/** A rule still counts as there if it has only gained limits at its end, or the parsed forms of its values. */
 function rulesNotIn(rules: readonly string[], earlier: readonly string[]): string[] {
   const bare = (rule: string) => rule.replace(/[ ,]|\}$/g, '');
-  const byPath = Map.groupBy(rules, pathOf);
+  const byPath = Map.groupBy([...rules, ...rules.map(withoutParsedValues)], pathOf);
   return earlier.filter(
     (rule) => !byPath.get(pathOf(rule))?.some((other) => bare(other).startsWith(bare(rule))),
   );

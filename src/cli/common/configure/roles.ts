@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { elements, type Fields, fields } from '../../../shared/base/json.ts';
 import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
-import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
+import { namespaceOfRole, TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE } from '../access/plan.ts';
 import { NAMESPACE_CLAIM, type SetupRole, setupRoles } from '../access/roles.ts';
 import type { Change } from './change.ts';
@@ -15,6 +15,7 @@ import { refuseToUndo, type Situation } from './situation.ts';
 export function refuseUnlistedRoles({ plan, vault, run }: Situation): void {
   const { namespaces = ['*'], cluster } = plan;
   const unlisted = [...new Set(vault.namespaceRoles.map(namespaceOfRole))]
+    .filter((name) => name !== TRIAL_ROLE)
     .filter((name) => !namespaces.some((pattern) => prefixCovers(pattern, name)))
     .join(' ');
   if (unlisted === '') return;

@@ -1,6 +1,6 @@
 /** Whether the controllers' token has the rights that namespace roles need, and none that makes it a key to secrets. */
 
-import { namespaceRoleParameters } from '../../../controller/delivery/namespace-roles.ts';
+import { isDeepStrictEqual } from 'node:util';
 import { advise } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { isTemporary } from '../../../shared/vault/client/outage.ts';
@@ -8,13 +8,16 @@ import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { allows, lookupSelf, readCapabilities } from '../../../shared/vault/token.ts';
 import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
-import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
+import { repairRoleCreation, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
 import type { Rule } from '../../common/access/policy-parser.ts';
+import { allowedValues, creationLimits } from '../../common/access/role-creation.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { type Engines, policyPathsOf } from './engines.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
-import { covers, example } from './policy-matching.ts';
+import { covers, example, rulesOn } from './policy-matching.ts';
+import { type TrialDeps, tryParameters, tryRole } from './trial.ts';
 import { grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
 
 /** `path` is written as in a policy: `+` is one segment, and a final `*` any rest. */
@@ -25,17 +28,25 @@ interface OwnRule extends Rule {
   readonly policy: string;
 }
 
+interface OwnRules {
+  readonly rules: readonly OwnRule[];
+  /** The token's policies that it may not read. */
+  readonly unread: readonly string[];
+}
+
 const rights = about('namespace-roles.rights');
 const excess = about('namespace-roles.excess');
 
-export async function examineRights(
-  vault: VaultClient,
-  roles: NamespaceRoleSettings,
-  engines: Engines,
-): Promise<Finding[]> {
+export async function examineRights(deps: TrialDeps, engines: Engines): Promise<Finding[]> {
+  const { vault, roles } = deps;
+  const ownRules = readOwnRules(vault);
   const findings = await Promise.all([
-    examineNeeded(vault, roles).catch((error) => unchecked(rights, error)),
-    examineExcess(vault, roles, engines).catch((error) => unchecked(excess, error)),
+    ownRules
+      .then(({ rules }) => examineNeeded(deps, rules))
+      .catch((error) => unchecked(rights, error)),
+    ownRules
+      .then((found) => examineExcess(vault, roles, engines, found))
+      .catch((error) => unchecked(excess, error)),
   ]);
   return findings.flat();
 }
@@ -46,18 +57,63 @@ function unchecked(it: FindingBuilder, error: unknown): Finding {
   return it.failed(reason, 'check that Vault is healthy');
 }
 
-async function examineNeeded(vault: VaultClient, roles: NamespaceRoleSettings) {
-  const { mount } = roles;
+/** The result is `ok` only after the trial, because Vault's list of capabilities doesn't show the limits on parameters. */
+async function examineNeeded(deps: TrialDeps, rules: readonly Rule[]): Promise<Finding> {
+  const { vault, roles } = deps;
+  const anyRole = `auth/${roles.mount}/role/+`;
+  const trialRole = `auth/${roles.mount}/role/${TRIAL_ROLE}`;
   const needed: Right[] = [
-    [`auth/${mount}/role/+`, 'create', 'create roles'],
-    [`auth/${mount}/role/+/secret-id`, 'update', 'mint secret_ids'],
-    [`auth/${mount}/role/+/secret-id-accessor/destroy`, 'update', 'destroy unused secret_ids'],
+    [anyRole, 'create', 'create roles'],
+    [`${anyRole}/secret-id`, 'update', 'mint secret_ids'],
+    [`${anyRole}/secret-id-accessor/destroy`, 'update', 'destroy unused secret_ids'],
   ];
-  const granted = await grantedOf(vault, needed);
+  const forTrial: Right[] = [
+    [trialRole, 'create', 'create the trial role'],
+    [trialRole, 'delete', 'delete the trial role'],
+  ];
+  const granted = await grantedOf(vault, [...needed, ...forTrial]);
   const lacking = needed.filter((right) => !granted.includes(right)).map(([, , what]) => what);
-  if (lacking.length === 0) return rights.ok('the token may create roles and mint secret_ids');
-  const reason = `at auth/${mount}, the controller's token has no permission to ${lacking.join(', or ')}`;
-  return rights.failed(reason, advise`correct namespaceRoles.mount, or ${setUpAgain(roles)}`);
+  if (lacking.length > 0) {
+    const reason = `at auth/${roles.mount}, the controller's token has no permission to ${lacking.join(', or ')}`;
+    return rights.failed(reason, advise`correct namespaceRoles.mount, or ${setUpAgain(roles)}`);
+  }
+
+  const mayTry = forTrial.every((right) => granted.includes(right));
+  const isTrialTypical =
+    mayTry && isDeepStrictEqual(limitsOn(rules, example(anyRole)), limitsOn(rules, trialRole));
+  const parameters = isTrialTypical ? 'allowed' : await tryParameters(deps);
+  if (parameters === 'denied') {
+    const reason = `Vault denies the parameters with which the controllers create a role at auth/${roles.mount}, so no pod starts in a namespace that has no role yet`;
+    return rights.failed(reason, repairRoleCreation(roles.mount, roles));
+  }
+  if (!mayTry) {
+    return rights.skipped(
+      advise`no role was created, because the token has no permission to create and delete ${trialRole}. To allow that, ${setUpAgain(roles)}`,
+    );
+  }
+  if (parameters === 'unknown') {
+    return rights.skipped(
+      `no role was created, because the token's policies have other limits for ${trialRole} than for ${anyRole}`,
+    );
+  }
+
+  const refusal = await tryRole(deps);
+  if (refusal === undefined) {
+    return rights.ok(
+      `the token has created the role ${TRIAL_ROLE} and a wrapped secret_id for it, and has removed both`,
+    );
+  }
+  const reason = `the controller's token cannot ${refusal.request}: ${refusal.detail}`;
+  return rights.failed(reason, repairRoleCreation(roles.mount, roles));
+}
+
+/** The limits on the parameters of a request to this path. */
+function limitsOn(rules: readonly Rule[], path: string) {
+  return rulesOn(rules, path).map((rule) => [
+    rule.requiredParameters,
+    rule.allowedParameters,
+    rule.deniedParameters,
+  ]);
 }
 
 function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[] {
@@ -88,8 +144,12 @@ function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[
  * Vault answers only for single paths. So each forbidden right is tried for any name, and for the names in the token's
  * own policies, as far as it may read them.
  */
-async function examineExcess(vault: VaultClient, roles: NamespaceRoleSettings, engines: Engines) {
-  const { rules, unread } = await readOwnRules(vault);
+async function examineExcess(
+  vault: VaultClient,
+  roles: NamespaceRoleSettings,
+  engines: Engines,
+  { rules, unread }: OwnRules,
+): Promise<Finding[]> {
   const named = rules.flatMap(({ path }) => [path, path.replace(/\*$/, '*/role-id')]).map(example);
   const tried = forbiddenRights(roles, engines).flatMap(([pattern, ...rest]) =>
     [pattern, ...named.filter((path) => covers(pattern, path))].map(
@@ -106,7 +166,8 @@ async function examineExcess(vault: VaultClient, roles: NamespaceRoleSettings, e
   );
   found.push(...rules.flatMap((rule) => checkCreation(rule, roles)));
   if (found.length > 0) return found;
-  if (unread.length === 0) return [excess.ok('the token alone reads no secret of a namespace')];
+  if (unread.length === 0)
+    return [excess.ok("the token's policies give it no secret and no role_id of a namespace")];
   return [
     excess.skipped(
       `none found, but the token has no permission to read its policy ${unread.join(', ')}`,
@@ -120,7 +181,7 @@ async function grantedOf(vault: VaultClient, all: readonly Right[]): Promise<Rig
   return all.filter(([, capability], at) => allows(granted[at] ?? [], capability));
 }
 
-async function readOwnRules(vault: VaultClient) {
+async function readOwnRules(vault: VaultClient): Promise<OwnRules> {
   const [rules, unread]: [OwnRule[], string[]] = [[], []];
   const { policies } = await lookupSelf(vault);
   for (const name of policies.filter((one) => one !== 'default')) {
@@ -137,7 +198,7 @@ function checkCreation(rule: OwnRule, roles: NamespaceRoleSettings): Finding[] {
   const role = `auth/${roles.mount}/role/+`;
   const isForRoles = covers(rule.path, example(role)) || covers(role, example(rule.path));
   if (!isForRoles || !rule.capabilities.includes('create')) return [];
-  const gap = gapIn(rule, namespaceRoleParameters(roles.policy));
+  const gap = gapIn(rule, roles.policy);
   if (gap === undefined) return [];
   const reason = `someone who steals the controller's token can create roles ${gap.roles}`;
   const byHand = `in the policy ${rule.policy}, give ${sanitize(rule.path)} ${gap.limit}`;
@@ -147,32 +208,34 @@ function checkCreation(rule: OwnRule, roles: NamespaceRoleSettings): Finding[] {
 }
 
 /** The first limit that a rule for creating roles lacks, and the roles that it therefore allows. */
-function gapIn(rule: Rule, shape: Readonly<Record<string, string>>) {
+function gapIn(rule: Rule, policy: string) {
   const { allowedParameters: allowed, requiredParameters, deniedParameters } = rule;
-  const names = Object.keys(shape);
+  const shape = allowedValues(policy);
+  const limits = creationLimits(policy);
+  const names = [...shape.keys()];
+  const isOfShape = (name: string, value: unknown) =>
+    shape.get(name)?.some((form) => isDeepStrictEqual(form, value));
   const allowsOnlyShape = [...allowed].every(
-    ([name, values]) => values.length > 0 && values.every((value) => value === shape[name]),
+    ([name, values]) => values.length > 0 && values.every((value) => isOfShape(name, value)),
   );
   if (allowed.size === 0 || !allowsOnlyShape) {
-    const lists = names.map((name) => `${name} = ["${shape[name]}"]`);
     return {
       roles: 'with other policies or settings',
-      limit: `allowed_parameters = { ${lists.join(', ')} }`,
+      limit: `allowed_parameters = ${limits.allowed}`,
     };
   }
   const eternal = 'whose secret_ids never expire and can be reused';
   if (!names.every((name) => requiredParameters.includes(name))) {
-    return { roles: eternal, limit: `required_parameters = ${JSON.stringify(names)}` };
+    return { roles: eternal, limit: `required_parameters = ${limits.required}` };
   }
   const refusesEmpty = (name: string) => {
     const denied = (deniedParameters.get(name) ?? []).map((value) => JSON.stringify(value));
     return denied.includes('""') && denied.includes('[]');
   };
   if (!names.every(refusesEmpty)) {
-    const lists = names.map((name) => `${name} = ["", []]`);
     return {
       roles: `${eternal}, on Vault 1.21 or later`,
-      limit: `denied_parameters = { ${lists.join(', ')} }`,
+      limit: `denied_parameters = ${limits.denied}`,
     };
   }
   return undefined;

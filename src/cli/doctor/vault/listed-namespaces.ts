@@ -31,7 +31,7 @@ export function checkBoundClaims(login: Fields, roles: NamespaceRoleSettings): F
   const claim = fields(login['bound_claims'])[NAMESPACE_CLAIM];
   const remedy = advise`${setUpAgain(roles)}, and don't override namespaceRoles.namespaces in your own values`;
   if (!isPresent(claim)) {
-    if (isListed(roles, ANY_NAME)) return it.ok('every namespace may fetch its role_id');
+    if (isListed(roles, ANY_NAME)) return it.ok("the pods' login has no list of namespaces");
     const reason =
       "the pods' login has no list in bound_claims, so only the controllers keep other namespaces from getting a role";
     return it.warning(reason, remedy);
@@ -48,7 +48,8 @@ export function checkBoundClaims(login: Fields, roles: NamespaceRoleSettings): F
     return isCertain ? it.failed(reason, remedy) : it.warning(reason, remedy);
   }
   const unlisted = bound.filter((one) => !isListed(roles, exampleNamespace(one)));
-  if (unlisted.length === 0) return it.ok('only the listed namespaces may fetch a role_id');
+  if (unlisted.length === 0)
+    return it.ok("the bound_claims of the pods' login match the listed namespaces");
   const reason = `the bound_claims of the pods' login admit ${firstOf(unlisted.map((one) => sanitize(one)))}, which namespaceRoles.namespaces does not list`;
   return it.warning(reason, remedy);
 }

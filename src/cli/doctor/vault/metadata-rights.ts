@@ -35,7 +35,8 @@ export async function examineMetadataRights(
     return [it.skipped(`cannot check what the token may do: ${granted.detail}`)];
   }
   const denied = paths.filter((_, at) => !allows(granted[at] ?? [], 'read'));
-  if (denied.length === 0) return [it.ok('the token sees the versions in the folders and grants')];
+  if (denied.length === 0)
+    return [it.ok("the token's policies allow reading the metadata in the folders and grants")];
   const reason = `the controller's token has no permission to read ${firstOf(denied)}, so a change there starts no rollout`;
   return [it.warning(reason, setUpAgain(roles))];
 }
@@ -61,7 +62,8 @@ export async function examineLeaseRights(
   if (isVaultError(granted))
     return [leases.skipped(`cannot check what the token may do: ${granted.detail}`)];
   const denied = paths.filter((_, at) => !mayListLeases(granted[at]));
-  if (denied.length === 0) return [leases.ok('the token sees when a lease of a grant is revoked')];
+  if (denied.length === 0)
+    return [leases.ok("the token's policies allow listing the leases of the grants")];
   const reason = `the controller's token has no permission to list the leases of ${firstOf(denied)}, so a pod whose lease is revoked is not replaced`;
   return [leases.warning(reason, setUpAgain(roles))];
 }
@@ -82,7 +84,7 @@ export async function examineLeaseMounts(
     if (isVaultError(granted))
       return leases.skipped(`cannot check what the token may do: ${granted.detail}`);
     if (mayListLeases(granted[0]))
-      return leases.ok(`the token sees when a lease of ${roles} is revoked`);
+      return leases.ok(`the token's policies allow listing the leases of ${roles}`);
     const reason = `the controller's token has no permission to list the leases of ${roles}, so a pod whose lease is revoked is not replaced`;
     const remedy = namespaceRoles
       ? allowDatabaseRoles(mount, await withSetupCommand(vault, namespaceRoles))

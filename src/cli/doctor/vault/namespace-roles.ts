@@ -1,5 +1,6 @@
-/** Whether Vault has what namespace roles need. Reads settings only: no secret, and no role_id. */
+/** Whether Vault has what namespace roles need. It reads no secret and no role_id, and writes only the trial role. */
 
+import { credentialOptions } from '../../../controller/delivery/credential-source.ts';
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { systemClock } from '../../../shared/base/clock.ts';
 import { elements, type Fields, fields, text } from '../../../shared/base/json.ts';
@@ -40,14 +41,15 @@ const ofMetadata = about('rollouts.metadata');
 export async function examineNamespaceRoles(
   vault: VaultClient | undefined,
   kube: KubeClient | undefined,
-  { namespaceRoles, rollouts }: Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'>,
+  settings: ControllerSettings,
   which: RolesToExamine = { clock: systemClock },
 ): Promise<Finding[]> {
+  const { namespaceRoles, rollouts } = settings;
   if (namespaceRoles === undefined) return [];
   const deps = vault
     ? await prepare(vault, namespaceRoles).catch(skipIfGivenUp(all))
     : all.skipped('cannot query Vault');
-  if (!('result' in deps)) return await examineEach(deps, kube, rollouts, which);
+  if (!('result' in deps)) return await examineEach(deps, kube, settings, which);
   return rollouts.enabled ? [deps, ofMetadata.skipped(deps.reason)] : [deps];
 }
 
@@ -62,24 +64,27 @@ async function prepare(vault: VaultClient, settings: NamespaceRoleSettings): Pro
 async function examineEach(
   deps: Deps,
   kube: KubeClient | undefined,
-  rollouts: ControllerSettings['rollouts'],
+  settings: ControllerSettings,
   which: RolesToExamine,
 ): Promise<Finding[]> {
   const { vault, roles, engines } = deps;
+  const { rollouts } = settings;
+  // The trial comes first, because the many requests for the roles can use up the doctor's patience with Vault.
+  const trial = { vault, roles, clock: which.clock, minting: credentialOptions(settings) };
+  const ofRights = await examineRights(trial, engines);
   const { finding: ofShapes, policiesByRole } = await examineRoleShapes(vault, roles, which);
-  const findings = await Promise.all([
+  const [ofLogin, ofRoles, ...ofRollouts] = await Promise.all([
     examineLoginMount(deps, kube),
     examineRoleMount(deps, rollouts.leaseMounts, (placeholder) =>
       examineGrants({ ...deps, placeholder }, policiesByRole, which.only),
     ),
-    examineRights(vault, roles, engines),
     examineMetadataRights(vault, roles, rollouts, engines).catch(skipIfGivenUp(ofMetadata)),
     examineLeaseRights(vault, roles, rollouts, engines).catch(
       skipIfGivenUp(about('rollouts.leases')),
     ),
   ]);
   return [
-    ...findings.flat(),
+    ...[ofLogin, ofRoles, ofRights, ...ofRollouts].flat(),
     ...checkRolesAreListed([...policiesByRole.keys()], roles),
     ofShapes,
     ...checkEnginesAreKnown(deps),
@@ -126,7 +131,7 @@ function examineKeys(deps: Deps, kube: KubeClient | undefined, mount: string) {
   const place = { path: `${mount}/config`, what: `keys for ${mount}` };
   return inspect(deps, it, place, async (config) => {
     const copied = elements(config['jwt_validation_pubkeys']).map(String);
-    if (copied.length === 0) return [it.ok('Vault holds no copy that could become outdated')];
+    if (copied.length === 0) return [checkKeySource(it, config, deps.roles)];
     const current = await (kube && readSigningKeys(kube).catch(asKubeError));
     if (current === undefined) return [it.skipped('cannot query the API server')];
     if (isKubeError(current)) return [it.skipped(current.message)];
@@ -134,6 +139,19 @@ function examineKeys(deps: Deps, kube: KubeClient | undefined, mount: string) {
     if (compared.result !== 'ok' || kube === undefined) return [compared];
     return [(await examineIssuer(it, kube, deps.roles)) ?? compared];
   });
+}
+
+/** Whether Vault gets the keys from there is for `namespace-roles.authentication` to say. */
+function checkKeySource(it: FindingBuilder, config: Fields, roles: NamespaceRoleSettings): Finding {
+  const pairs = elements(config['jwks_pairs']).map((pair) => fields(pair)['jwks_url']);
+  const source = [config['oidc_discovery_url'], config['jwks_url'], ...pairs]
+    .map(text)
+    .find(Boolean);
+  if (source !== undefined)
+    return it.ok(`Vault is configured to fetch the keys from ${sanitize(source)}`);
+  const reason =
+    "Vault has neither a copy of the cluster's keys, nor an address to fetch them from";
+  return it.failed(reason, setUpAgain(roles));
 }
 
 /** Warns of a copy that nobody is known to have chosen. The provider of such an issuer may rotate its keys at any time. */
@@ -196,7 +214,7 @@ function examineLoginRole(deps: Deps, accessor: string) {
     // One policy with the rule is enough.
     const isGiven = ofPolicies.some(({ result }) => result === 'ok');
     return [
-      it.ok(`${path} accepts the pods' audience`),
+      it.ok(`${path} lists the pods' audience`),
       checkBoundClaims(role, roles),
       ...ofPolicies.filter(({ result }) => !isGiven || result === 'ok' || result === 'warning'),
     ];

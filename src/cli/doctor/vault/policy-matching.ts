@@ -27,14 +27,19 @@ export function covers(pattern: string, path: string): boolean {
   });
 }
 
-/** Only the most specific of the patterns that match counts. All rules with that pattern add up, unless one denies. */
-export function capabilitiesOn(rules: readonly Access[], path: string): string[] {
+/** Only the most specific of the patterns that match counts. Returns all rules with that pattern. */
+export function rulesOn<T extends Access>(rules: readonly T[], path: string): T[] {
   const matching = rules.filter((rule) => covers(rule.path, path));
   const best = matching
     .map((rule) => rule.path)
     .toSorted(byPriority)
     .at(-1);
-  const all = matching.filter((rule) => rule.path === best).flatMap((rule) => rule.capabilities);
+  return matching.filter((rule) => rule.path === best);
+}
+
+/** The rules that count add up, unless one denies. */
+export function capabilitiesOn(rules: readonly Access[], path: string): string[] {
+  const all = rulesOn(rules, path).flatMap((rule) => rule.capabilities);
   return all.includes('deny') ? [] : all;
 }
 

@@ -111,7 +111,7 @@ function checkDatabaseRoles(
   const denied = databasePaths(mount, 'NAMESPACE.APP').filter(
     (path) => !permits(resolved, { path, capabilities: ['read'] }),
   );
-  if (denied.length === 0) return it.ok('each namespace can use the roles NAMESPACE.*');
+  if (denied.length === 0) return it.ok("the pods' policy has rules for the roles NAMESPACE.*");
   // This is no failure, because an installation may list the mount only for its roles for one app.
   const reason = `the policy ${name} has no rule that lets a namespace read ${denied.join(' or ')}`;
   return it.warning(
@@ -187,7 +187,7 @@ function check(
     const byHand = advise`correct or remove each rule that you have added, and for the others, ${setUpAgain(roles)}`;
     findings.push(about('namespace-roles.rules', name).warning(deadRules, byHand));
   }
-  return [it.ok(`it gives ${purpose}`), ...findings];
+  return [it.ok(`it has the rules that give ${purpose}`), ...findings];
 }
 
 /** Names the rules that can't match any request of the client, and says why. Undefined if there are none. */

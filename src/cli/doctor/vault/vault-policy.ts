@@ -56,8 +56,11 @@ async function examineRoleAccess(
       'unused secret_ids stay valid until their TTL expires, because the token has no permission to destroy them';
     return it.warning(reason, await restore(client, roles, destroy));
   }
-  if (access.exists) return it.ok('it exists, and the token may mint secret_ids');
-  return it.ok('the token may mint secret_ids, but is not allowed to check that the role exists');
+  if (access.exists)
+    return it.ok("it exists, and the token's policies allow its path for secret_ids");
+  return it.ok(
+    "the token's policies allow its path for secret_ids. The token is not allowed to check that the role exists",
+  );
 }
 
 /** Checks that the controller's policy has what `tokens.keepAlive` needs. */
@@ -78,7 +81,8 @@ async function examineAccessorRights(
   const granted = await readCapabilities(client, ACCESSOR_PATHS).catch(vaultFailure);
   if (isVaultError(granted)) return cannotCheck(it, granted);
   const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
-  if (denied.length === 0) return it.ok('the token may renew and revoke pod tokens');
+  if (denied.length === 0)
+    return it.ok("the token's policies allow the paths that renew and revoke pod tokens");
   const reason = "the controller's token is missing permissions that tokens.keepAlive requires";
   return it.failed(reason, await restore(client, roles, ...denied));
 }
@@ -121,7 +125,10 @@ async function examineIssuer(
     const remedy = `create it (vault write ${path} …), or correct prometheus.tls.vaultCertRole`;
     return it.failed('Vault has no such PKI role', remedy);
   }
-  if (access.denied.length === 0) return it.ok('the token may issue a certificate for the metrics');
+  if (access.denied.length === 0)
+    return it.ok(
+      "the token's policies allow this path, which issues the certificate for the metrics",
+    );
   return it.failed("the controller's token has no permission to issue a certificate", allow(issue));
 }
 
@@ -131,7 +138,7 @@ async function examineClientCa(
   mount: string,
 ): Promise<Finding> {
   const ca = await readCaCertificate(client, mount).catch(vaultFailure);
-  if (!isVaultError(ca)) return it.ok('client certificates can be verified');
+  if (!isVaultError(ca)) return it.ok('it returns a CA for client certificates');
   const remedy = 'correct prometheus.tls.vaultCABackends, or check that mount';
   return it.failed(`the CA for client certificates cannot be read: ${ca.detail}`, remedy);
 }

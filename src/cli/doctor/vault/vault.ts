@@ -42,13 +42,18 @@ const ofToken = about('vault.token');
 /** How long the revocation of the doctor's own token may delay the report about a Vault that is too slow. */
 const HURRIED_REVOCATION_MS = 3_000;
 
-/**
- * Also returns a client with the controller's token, unless no further requests are possible. Its requests throw
- * GaveUpError once Vault has been too slow.
- */
-export async function examineVault(
-  deps: VaultDeps,
-): Promise<{ readonly findings: readonly Finding[]; readonly client?: VaultClient }> {
+export interface ExaminedVault {
+  readonly findings: readonly Finding[];
+  /**
+   * Has the controller's token, and is missing if no further requests are possible. Its requests throw GaveUpError once
+   * Vault has been too slow.
+   */
+  readonly client?: VaultClient;
+  /** Why the doctor's own login has failed, if the cause is with Vault. */
+  readonly loginError?: VaultError;
+}
+
+export async function examineVault(deps: VaultDeps): Promise<ExaminedVault> {
   const { settings, variables, clock, atEnd, progress, vaultPace } = deps;
   const patiently = patience('Vault', clock, progress);
   const { address, namespace, serverName, clientCertificate, ownToken } = settings.vault;
@@ -70,7 +75,8 @@ export async function examineVault(
   try {
     token = await obtainToken(client, options, deps);
   } catch (error) {
-    return { findings: [...findings, explainNoToken(error, settings)] };
+    findings.push(explainNoToken(error, settings));
+    return isVaultError(error) ? { findings, loginError: error } : { findings };
   }
   try {
     const checked = await examineToken(client, token, settings.vault);
@@ -130,7 +136,11 @@ function explainNoToken(error: unknown, { vault, namespaceRoles }: ControllerSet
   const from = KEYS[ownToken.kind];
   const why = error instanceof RefusedLoginError ? error.advice : sanitize(messageOf(error));
   if (error instanceof RetryableVaultError) {
-    return ofToken.failed(`${from} did not provide a token: ${why}`, 'check that Vault is healthy');
+    const remedy =
+      error.reason === 'keys-unavailable'
+        ? "let Vault reach the issuer of the cluster's tokens, or give that mount a copy of the keys"
+        : 'check that Vault is healthy';
+    return ofToken.failed(`${from} did not provide a token: ${why}`, remedy);
   }
   const isFromSetup =
     error instanceof RefusedLoginError &&

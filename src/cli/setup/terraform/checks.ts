@@ -1,4 +1,5 @@
 /** The data sources with which the Terraform file stops before it changes a Vault that it does not fit. None reads a secret. */
+import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { clusterMark, SETUP_MARK } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 import { splitKvPath } from '../../common/access/policies.ts';
@@ -229,7 +230,7 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[]): Check {
   const changes = `${contains(', folder ')} && !${contains(folderMark(plan))}`;
   const roles = quoted(`auth/${pods}/role`);
   const listed = namespaces.map((namespace) => namespace.replaceAll('*', '[^.]*'));
-  const pattern = quoted(`^(${listed.join('|')})([.]|$)`);
+  const pattern = quoted(`^(${[...listed, TRIAL_ROLE].join('|')})([.]|$)`);
   const unlisted = `[for role in nonsensitive(self.names) : role if !can(regex(${pattern}, role))]`;
   const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/how-to/leaked-secret.md#remove-a-role).`;
   return listPath(

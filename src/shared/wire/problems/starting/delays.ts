@@ -5,7 +5,7 @@ import { hasConnected, isTimeout, type Timeout, timeoutRemedy } from '../../../b
 import { ANNOTATION } from '../../annotations.ts';
 import type { Diagnosis, VaultCause } from '../../diagnosis.ts';
 import { qualifiedName, type Role } from '../../role.ts';
-import { setUpAgain } from '../../setup-remedy.ts';
+import { repairRoleCreation, setUpAgain } from '../../setup-remedy.ts';
 import type { Team } from '../problem.ts';
 import { CERTIFICATE_REMEDY, POD_WITHOUT_VAULT, SEALED } from './pod-failures.ts';
 import { NATIVE_SIDECAR_REMEDY } from './refusals.ts';
@@ -92,13 +92,13 @@ export const DELAYS = {
   })),
   // The next two occur only for the AppRoles that the controller creates, one for each namespace.
   'mount-missing': stuck('platform', ({ role }: RoleDetails, circumstances) => ({
-    message: `Vault has no AppRole mount at auth/${role.kind === 'namespace' ? role.mount : '<mount>'} for the namespaces' roles`,
+    message: `Vault has no AppRole mount at auth/${mountOf(role)} for the namespaces' roles`,
     remedy: setUpOr('correct namespaceRoles.mount', circumstances),
     topic: '',
   })),
   'role-not-created': stuck('platform', ({ role, detail }: RoleDetails, circumstances) => ({
     message: `Vault denies the controller permission to create the namespace's role "${role.name}" (${detail})`,
-    remedy: setUpOr('remove your own values for namespaceRoles', circumstances),
+    remedy: forVaultAdmin`have a Vault administrator ${repairRoleCreation(mountOf(role), circumstances.setup)}`,
     topic: '',
   })),
   'not-listening': stuck('platform', explainNoConnection),
@@ -162,6 +162,10 @@ export const DELAYS = {
 
 function ownerIfMistyped({ wasAccepted }: RoleDetails, looksMistyped = false): Team {
   return looksMistyped && !wasAccepted ? 'app' : 'platform';
+}
+
+function mountOf(role: RoleDetails['role']): string {
+  return role.kind === 'namespace' ? role.mount : '<mount>';
 }
 
 function setUpOr(alternative: string, { setup }: Circumstances): Words['remedy'] {

@@ -39,7 +39,7 @@ test('the names of parameters are in lower case, and an empty text differs from 
     denied_parameters { ttl = ["", []] }
   }`);
   assert.deepEqual(rule?.requiredParameters, ['ttl']);
-  assert.deepEqual(Object.fromEntries(rule.allowedParameters), { ttl: ['10m', '600'], any: [] });
+  assert.deepEqual(Object.fromEntries(rule.allowedParameters), { ttl: ['10m', 600], any: [] });
   assert.deepEqual(Object.fromEntries(rule.deniedParameters), { ttl: ['', []] });
 });
 
