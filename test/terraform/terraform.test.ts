@@ -287,7 +287,7 @@ test('Terraform applies the file, also over that of the last release, and a runn
   const checkout = await formerCheckout(upgraded.folder.path);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));
   const former = await import(join(checkout, 'src/cli/setup/terraform/terraform.ts'));
-  const plan = planOf('upgraded', ACCESS);
+  const plan = planOf('upgraded', { ...ACCESS, folder: 'upgraded' });
   await upgraded.apply(former.setupTerraform(plan));
   const pod = await podOf('upgraded', 'shop');
   assert.match(await upgraded.apply(setupTerraform(plan)), / 0 destroyed/);
