@@ -7,6 +7,7 @@ import { setupPolicies } from '../../src/cli/common/access/policies.ts';
 import { examinePodLeases } from '../../src/cli/doctor/pod/leases.ts';
 import { readEngines } from '../../src/cli/doctor/vault/engines.ts';
 import { examineLeaseRights } from '../../src/cli/doctor/vault/metadata-rights.ts';
+import { readOwnPolicies } from '../../src/cli/doctor/vault/own-policies.ts';
 import { grantedVersions } from '../../src/controller/rollouts/granted-paths.ts';
 import { readMetadata } from '../../src/controller/rollouts/kv-metadata.ts';
 import { restoreSecret } from '../../src/controller/rollouts/report/vault-commands.ts';
@@ -176,12 +177,9 @@ test("a revoked lease shows with setup's policy, though the report has no lease 
     await post('sys/policies/acl/leader', {
       policy: setupPolicies(plan, known)['prod-controllers'],
     });
-    const findings = await examineLeaseRights(
-      leader,
-      roles,
-      settings.rollouts,
-      await readEngines(leader),
-    );
+    const deps = { vault: leader, roles, engines: await readEngines(leader) };
+    const ownPolicies = readOwnPolicies(leader);
+    const findings = await examineLeaseRights({ ...deps, ownPolicies }, settings.rollouts);
     for (const message of messages) {
       const json = asPod(
         aPod({ namespace: 'shop' })

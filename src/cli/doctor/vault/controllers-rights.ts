@@ -3,10 +3,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { advise } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { isTemporary } from '../../../shared/vault/client/outage.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
-import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
-import { allows, lookupSelf, readCapabilities } from '../../../shared/vault/token.ts';
+import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { allows, readCapabilities } from '../../../shared/vault/token.ts';
 import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { repairRoleCreation, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
@@ -15,36 +14,29 @@ import type { Rule } from '../../common/access/policy-parser.ts';
 import { allowedValues, creationLimits } from '../../common/access/role-creation.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { type Engines, policyPathsOf } from './engines.ts';
+import { findWrongCapabilities, type OwnPolicies, type OwnRule } from './own-policies.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
-import { covers, example, rulesOn } from './policy-matching.ts';
+import { covers, example, indexByPath, rulesOn } from './policy-matching.ts';
 import { type TrialDeps, tryParameters, tryRole } from './trial.ts';
-import { grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
+import { grantsPrefix, type NamespaceRoleSettings } from './vault-settings.ts';
 
 /** `path` is written as in a policy: `+` is one segment, and a final `*` any rest. */
 type Right = readonly [path: string, capability: string, what: string];
 
-interface OwnRule extends Rule {
-  /** The name of the rule's policy. */
-  readonly policy: string;
-}
-
-interface OwnRules {
-  readonly rules: readonly OwnRule[];
-  /** The token's policies that it may not read. */
-  readonly unread: readonly string[];
-}
-
 const rights = about('namespace-roles.rights');
 const excess = about('namespace-roles.excess');
 
-export async function examineRights(deps: TrialDeps, engines: Engines): Promise<Finding[]> {
+export async function examineRights(
+  deps: TrialDeps,
+  engines: Engines,
+  ownPolicies: Promise<OwnPolicies>,
+): Promise<Finding[]> {
   const { vault, roles } = deps;
-  const ownRules = readOwnRules(vault);
   const findings = await Promise.all([
-    ownRules
+    ownPolicies
       .then(({ rules }) => examineNeeded(deps, rules))
       .catch((error) => unchecked(rights, error)),
-    ownRules
+    ownPolicies
       .then((found) => examineExcess(vault, roles, engines, found))
       .catch((error) => unchecked(excess, error)),
   ]);
@@ -119,13 +111,13 @@ function limitsOn(rules: readonly Rule[], path: string) {
 function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[] {
   const { mount, loginMount, policy, folder, grants } = roles;
   const folders = hasPlaceholder(folder) ? ownFolderPaths(folder, '+') : [`${folder}/*`];
-  const readable = [...folders, ...grants.flatMap(({ read }) => read)];
+  const reading = (paths: readonly string[]) =>
+    paths
+      .flatMap((path) => policyPathsOf(engines, path))
+      .map((path): Right => [path, 'read', 'read secrets']);
   const role = `auth/${mount}/role/+`;
   return [
-    ...readable
-      .flatMap((path) => policyPathsOf(engines, path))
-      .map((path): Right => [path, 'read', 'read secrets']),
-    ...grants.flatMap(({ write }) => write).map((path): Right => [path, 'update', 'use a grant']),
+    ...reading(folders),
     [`${role}/role-id`, 'read', 'learn a role_id'],
     // The alias of an AppRole's entity is named by the role_id.
     ['identity/entity/id/+', 'read', 'learn a role_id'],
@@ -137,6 +129,8 @@ function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[
     [`sys/policies/acl/${grantsPrefix(roles)}*`, 'update', 'change the grants'],
     [`auth/${loginMount}/config`, 'update', "change the pods' login"],
     [`auth/${loginMount}/role/+`, 'update', "change the pods' login"],
+    ...reading(grants.flatMap(({ read }) => read)),
+    ...grants.flatMap(({ write }) => write).map((path): Right => [path, 'update', 'use a grant']),
   ];
 }
 
@@ -148,15 +142,24 @@ async function examineExcess(
   vault: VaultClient,
   roles: NamespaceRoleSettings,
   engines: Engines,
-  { rules, unread }: OwnRules,
+  own: OwnPolicies,
 ): Promise<Finding[]> {
-  const named = rules.flatMap(({ path }) => [path, path.replace(/\*$/, '*/role-id')]).map(example);
-  const tried = forbiddenRights(roles, engines).flatMap(([pattern, ...rest]) =>
-    [pattern, ...named.filter((path) => covers(pattern, path))].map(
-      (path): Right => [path, ...rest],
-    ),
-  );
-  const granted = await grantedOf(vault, tried);
+  const { rules, unread } = own;
+  const forbidden = forbiddenRights(roles, engines);
+  const forbiddenNear = indexByPath(forbidden, ([pattern]) => pattern);
+  const named = rules
+    .flatMap(({ path }) => [path, path.replace(/\*$/, '*/role-id')])
+    .map(example)
+    .flatMap((path) =>
+      forbiddenNear(path)
+        .filter(([pattern]) => covers(pattern, path))
+        .map(([, ...rest]): Right => [path, ...rest]),
+    );
+  const { wrong: granted, caveat } = await findWrongCapabilities(vault, own, {
+    items: [...forbidden, ...named],
+    pathOf: ([path]) => path,
+    isWrong: (capabilities, [, capability]) => allows(capabilities, capability),
+  });
   const oneOfEach = new Map(granted.map((right) => [right[2], right]));
   const found = [...oneOfEach.values()].map(([path, capability, what]) =>
     excess.warning(
@@ -167,7 +170,9 @@ async function examineExcess(
   found.push(...rules.flatMap((rule) => checkCreation(rule, roles)));
   if (found.length > 0) return found;
   if (unread.length === 0)
-    return [excess.ok("the token's policies give it no secret and no role_id of a namespace")];
+    return [
+      excess.ok(`the token's policies give it no secret and no role_id of a namespace${caveat}`),
+    ];
   return [
     excess.skipped(
       `none found, but the token has no permission to read its policy ${unread.join(', ')}`,
@@ -179,18 +184,6 @@ async function grantedOf(vault: VaultClient, all: readonly Right[]): Promise<Rig
   const paths = all.map(([path]) => example(path));
   const granted = await readCapabilities(vault, paths);
   return all.filter(([, capability], at) => allows(granted[at] ?? [], capability));
-}
-
-async function readOwnRules(vault: VaultClient): Promise<OwnRules> {
-  const [rules, unread]: [OwnRule[], string[]] = [[], []];
-  const { policies } = await lookupSelf(vault);
-  for (const name of policies.filter((one) => one !== 'default')) {
-    const found = await readPolicy(vault, name);
-    if (isVaultError(found) && isTemporary(found)) throw found;
-    if (isVaultError(found)) unread.push(sanitize(name));
-    else rules.push(...found.map((rule) => ({ ...rule, policy: sanitize(name) })));
-  }
-  return { rules, unread };
 }
 
 /** Vault's list of capabilities does not show the limits on parameters, so this reads them in the rule. */

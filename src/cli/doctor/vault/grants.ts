@@ -23,7 +23,14 @@ import {
   whyNoEngineServes,
 } from './engines.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
-import { type Access, type Client, permits, rulesFor } from './policy-matching.ts';
+import {
+  type Access,
+  type Client,
+  example,
+  indexByPath,
+  permits,
+  rulesFor,
+} from './policy-matching.ts';
 import { describeDeadRules, describeRule } from './shared-policies.ts';
 import {
   firstOf,
@@ -162,11 +169,17 @@ async function readRules(policyNamed: PolicyReader, policies: readonly string[],
 
 /** Grants are given to the role that is named like the namespace, and not to one such as `shop.ledger`. */
 function missingPaths({ roles, engines }: GrantsDeps, role: string, rules: Access[]): string[] {
+  const isPermitted = permittedBy(rules);
   const isGiven = ({ path, capabilities }: Access) =>
-    policyPathsOf(engines, path).some((form) => permits(rules, { path: form, capabilities }));
+    policyPathsOf(engines, path).some((form) => isPermitted({ path: form, capabilities }));
   return grantedPaths(roles.grants, role)
     .filter((granted) => !isGiven(granted))
     .map(({ path }) => path);
+}
+
+function permittedBy(rules: readonly Access[]): (needed: Access) => boolean {
+  const rulesNear = indexByPath(rules, ({ path }) => path);
+  return (needed) => permits(rulesNear(example(needed.path)), needed);
 }
 
 function withEngine(engines: Engines, path: string): string {
@@ -202,10 +215,11 @@ function surplusRules(
   ].flatMap(({ path, capabilities }) =>
     policyPathsOf(engines, path).map((form) => ({ path: form, capabilities })),
   );
+  const isExpected = permittedBy(expected);
   return rulesFor(client, rules).filter(
     (rule) =>
       !rule.capabilities.includes('deny') &&
       !whyNoEngineServes(engines, rule.path) &&
-      !permits(expected, rule),
+      !isExpected(rule),
   );
 }

@@ -9,19 +9,31 @@ import { ownFolderPaths } from '../../common/access/policies.ts';
 import { about, type Finding } from '../finding.ts';
 import { type Engines, engineOf, metadataPathOf } from './engines.ts';
 import { exampleNamespace, listedGlobs } from './listed-namespaces.ts';
+import { findWrongCapabilities, type OwnPolicies, type Search } from './own-policies.ts';
 import { skipIfGivenUp } from './pace.ts';
 import { example } from './policy-matching.ts';
 import { firstOf, type NamespaceRoleSettings, withSetupCommand } from './vault-settings.ts';
 
 const it = about('rollouts.metadata');
 
+interface RightsDeps {
+  readonly vault: VaultClient;
+  readonly roles: NamespaceRoleSettings;
+  readonly engines: Engines;
+  readonly ownPolicies: Promise<OwnPolicies>;
+}
+
+/** Returns the error instead of throwing it. */
+function findDenied({ vault, ownPolicies }: RightsDeps, search: Search<string>) {
+  return ownPolicies.then((own) => findWrongCapabilities(vault, own, search)).catch(vaultFailure);
+}
+
 /** Only KV version 2 has versions, so the paths in other engines are left out. */
 export async function examineMetadataRights(
-  vault: VaultClient,
-  roles: NamespaceRoleSettings,
+  deps: RightsDeps,
   rollouts: ControllerSettings['rollouts'],
-  engines: Engines,
 ): Promise<Finding[]> {
+  const { roles, engines } = deps;
   if (!rollouts.enabled) return [];
   const followed = [
     ...listedGlobs(roles).flatMap((glob) => ownFolderPaths(roles.folder, exampleNamespace(glob))),
@@ -30,24 +42,29 @@ export async function examineMetadataRights(
   const paths = [...new Set(followed.flatMap((path) => metadataPathOf(engines, path) ?? []))];
   if (paths.length === 0)
     return [it.skipped('found no folder or grant in a KV engine of version 2')];
-  const granted = await readCapabilities(vault, paths.map(example)).catch(vaultFailure);
-  if (isVaultError(granted)) {
-    return [it.skipped(`cannot check what the token may do: ${granted.detail}`)];
+  const found = await findDenied(deps, {
+    items: paths,
+    pathOf: (path) => path,
+    isWrong: (capabilities) => !allows(capabilities, 'read'),
+  });
+  if (isVaultError(found)) {
+    return [it.skipped(`cannot check what the token may do: ${found.detail}`)];
   }
-  const denied = paths.filter((_, at) => !allows(granted[at] ?? [], 'read'));
-  if (denied.length === 0)
-    return [it.ok("the token's policies allow reading the metadata in the folders and grants")];
+  const { wrong: denied, caveat } = found;
+  if (denied.length === 0) {
+    const allowed = 'reading the metadata in the folders and grants';
+    return [it.ok(`the token's policies allow ${allowed}${caveat}`)];
+  }
   const reason = `the controller's token has no permission to read ${firstOf(denied)}, so a change there starts no rollout`;
   return [it.warning(reason, setUpAgain(roles))];
 }
 
 /** There is a finding only if a grant names an engine other than KV. */
 export async function examineLeaseRights(
-  vault: VaultClient,
-  roles: NamespaceRoleSettings,
+  deps: RightsDeps,
   rollouts: ControllerSettings['rollouts'],
-  engines: Engines,
 ): Promise<Finding[]> {
+  const { roles, engines } = deps;
   const leases = about('rollouts.leases');
   const paths = [...new Set(roles.grants.flatMap(({ read, write }) => [...read, ...write]))].filter(
     (path) => {
@@ -56,14 +73,16 @@ export async function examineLeaseRights(
     },
   );
   if (!rollouts.enabled || paths.length === 0) return [];
-  const granted = await readCapabilities(vault, paths.map(example).map(leaseListPath)).catch(
-    vaultFailure,
-  );
-  if (isVaultError(granted))
-    return [leases.skipped(`cannot check what the token may do: ${granted.detail}`)];
-  const denied = paths.filter((_, at) => !mayListLeases(granted[at]));
+  const found = await findDenied(deps, {
+    items: paths,
+    pathOf: (path) => leaseListPath(example(path)),
+    isWrong: (capabilities) => !mayListLeases(capabilities),
+  });
+  if (isVaultError(found))
+    return [leases.skipped(`cannot check what the token may do: ${found.detail}`)];
+  const { wrong: denied, caveat } = found;
   if (denied.length === 0)
-    return [leases.ok("the token's policies allow listing the leases of the grants")];
+    return [leases.ok(`the token's policies allow listing the leases of the grants${caveat}`)];
   const reason = `the controller's token has no permission to list the leases of ${firstOf(denied)}, so a pod whose lease is revoked is not replaced`;
   return [leases.warning(reason, setUpAgain(roles))];
 }

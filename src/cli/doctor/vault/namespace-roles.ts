@@ -22,6 +22,7 @@ import { type Engines, readEngines } from './engines.ts';
 import { examineGrants, type GrantsDeps } from './grants.ts';
 import { checkBoundClaims, checkRolesAreListed } from './listed-namespaces.ts';
 import { examineLeaseRights, examineMetadataRights } from './metadata-rights.ts';
+import { readOwnPolicies } from './own-policies.ts';
 import { GAVE_UP, GaveUpError, givenUp, skipIfGivenUp } from './pace.ts';
 import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
 import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
@@ -71,15 +72,16 @@ async function examineEach(
   const { rollouts } = settings;
   // The trial comes first, because the many requests for the roles can use up the doctor's patience with Vault.
   const trial = { vault, roles, clock: which.clock, minting: credentialOptions(settings) };
-  const ofRights = await examineRights(trial, engines);
+  const ownPolicies = readOwnPolicies(vault);
+  const ofRights = await examineRights(trial, engines, ownPolicies);
   const { finding: ofShapes, policiesByRole } = await examineRoleShapes(vault, roles, which);
   const [ofLogin, ofRoles, ...ofRollouts] = await Promise.all([
     examineLoginMount(deps, kube),
     examineRoleMount(deps, rollouts.leaseMounts, (placeholder) =>
       examineGrants({ ...deps, placeholder }, policiesByRole, which.only),
     ),
-    examineMetadataRights(vault, roles, rollouts, engines).catch(skipIfGivenUp(ofMetadata)),
-    examineLeaseRights(vault, roles, rollouts, engines).catch(
+    examineMetadataRights({ ...deps, ownPolicies }, rollouts).catch(skipIfGivenUp(ofMetadata)),
+    examineLeaseRights({ ...deps, ownPolicies }, rollouts).catch(
       skipIfGivenUp(about('rollouts.leases')),
     ),
   ]);

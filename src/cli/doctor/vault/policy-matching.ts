@@ -27,6 +27,23 @@ export function covers(pattern: string, path: string): boolean {
   });
 }
 
+/**
+ * Returns a function that narrows the items down to those whose pattern may cover a path. Without it, the time for checking
+ * each grant against each rule would grow with the square of their number.
+ */
+export function indexByPath<T>(
+  items: readonly T[],
+  patternOf: (item: T) => string,
+): (path: string) => T[] {
+  // The key of a pattern is its parts before the first one with a wildcard.
+  const byStart = Map.groupBy(items, (item) => patternOf(item).replace(/\/?[^/]*[+*].*/s, ''));
+  return (path) => {
+    const parts = path.split('/');
+    const starts = new Set(['', ...parts.map((_, at) => parts.slice(0, at + 1).join('/'))]);
+    return [...starts].flatMap((start) => byStart.get(start) ?? []);
+  };
+}
+
 /** Only the most specific of the patterns that match counts. Returns all rules with that pattern. */
 export function rulesOn<T extends Access>(rules: readonly T[], path: string): T[] {
   const matching = rules.filter((rule) => covers(rule.path, path));

@@ -39,7 +39,7 @@ const PAUSES_MS = [100, 200, 400, 800, 1_600];
  * @throws RetryableVaultError, GaveUpError
  */
 export async function tryRole(given: TrialDeps): Promise<FinalVaultError | undefined> {
-  // A standby that lags would deny that the new role exists.
+  // A standby that lags would deny the creation of a role that it still has.
   const deps = { ...given, vault: followingOwnWrites(forwardingIfBehind(given.vault)) };
   const role = { kind: 'namespace', mount: deps.roles.mount, name: TRIAL_ROLE } as const;
   try {

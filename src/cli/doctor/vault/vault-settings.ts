@@ -1,7 +1,7 @@
 /** What the checks of namespace roles share. */
 import { type Fields, fields, fieldsIn, text } from '../../../shared/base/json.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
-import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import type { CallOptions, VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
   type VaultError,
@@ -20,12 +20,19 @@ const SETUP_COMMAND = /^kubernetes-vault setup(?: (?:[\w@+=:,./-]|'[^'\p{C}]*'|\
 /** Input from a pipe is gone. */
 const PIPED_INPUT = / (?:-(?: |$)|\/dev\/|\/proc\/)/;
 
+/** Thousands of granted paths make a policy larger than the usual limit for a response. */
+const FOR_POLICY = { maxAnswerMiB: 32 };
+
 /** Adds the command with which Vault was set up, if the controllers' policy shows one that can be run again. */
 export async function withSetupCommand(
   vault: VaultClient,
   roles: NamespaceRoleSettings,
 ): Promise<NamespaceRoleSettings> {
-  const found = await readInVault(vault, `sys/policies/acl/${namesOf(roles).controllers}`);
+  const found = await readInVault(
+    vault,
+    `sys/policies/acl/${namesOf(roles).controllers}`,
+    FOR_POLICY,
+  );
   if (isVaultError(found)) return roles;
   const lines = text(found['policy'])?.split('\n');
   const command = lines?.find((line) => line.startsWith(COMMAND_MARK))?.slice(COMMAND_MARK.length);
@@ -63,13 +70,17 @@ export function firstOf(items: readonly string[]): string {
 }
 
 /** The `data` at a path. Returns the error instead of throwing it. */
-export function readInVault(vault: VaultClient, path: string): Promise<Fields | VaultError> {
-  const answer = vault.send({ name: `read ${path}`, method: 'GET', path });
+export function readInVault(
+  vault: VaultClient,
+  path: string,
+  options?: CallOptions,
+): Promise<Fields | VaultError> {
+  const answer = vault.send({ name: `read ${path}`, method: 'GET', path }, options);
   return answer.then((body) => fields(fieldsIn(body)['data']), vaultFailure);
 }
 
 /** The rules of a policy. Returns the error instead of throwing it. */
 export async function readPolicy(vault: VaultClient, name: string): Promise<Rule[] | VaultError> {
-  const found = await readInVault(vault, `sys/policies/acl/${name}`);
+  const found = await readInVault(vault, `sys/policies/acl/${name}`, FOR_POLICY);
   return isVaultError(found) ? found : parsePolicy(text(found['policy']) ?? '');
 }

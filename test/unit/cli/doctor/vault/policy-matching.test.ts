@@ -7,6 +7,7 @@ import {
   covers,
   example,
   foreignAccessor,
+  indexByPath,
   permits,
   rulesFor,
 } from '../../../../../src/cli/doctor/vault/policy-matching.ts';
@@ -92,5 +93,17 @@ test('a template gets the client’s name only with the accessor that its mount 
   assert.deepEqual(
     rules.map((one) => foreignAccessor(one, client)),
     [undefined, undefined, undefined, 'former'],
+  );
+});
+
+test('the index leaves out no pattern that covers a path', async () => {
+  const pathOf = (...parts: string[]) =>
+    fc.array(fc.constantFrom(...parts), { maxLength: 4 }).map((chosen) => chosen.join('/'));
+  const patterns = fc.array(pathOf('a', 'ab', '', '+', 'a+', '*', 'a*'));
+  await fc.assert(
+    fc.property(patterns, pathOf('a', 'ab', '', 'a+'), (all, path) => {
+      const covering = (some: string[]) => some.filter((one) => covers(one, path)).toSorted();
+      assert.deepEqual(covering(indexByPath(all, (one) => one)(path)), covering(all));
+    }),
   );
 });
