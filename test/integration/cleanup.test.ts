@@ -1,6 +1,7 @@
 /** The main cases of `cleanup`. The special and the slow ones are in long/claims. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
+import { TRIAL_ROLE } from '../../src/shared/wire/role-name.ts';
 import { type Answer, contentsOf } from '../support/cleanup.ts';
 import { cleanupRig, POLICY, type RunOptions, refusing } from '../support/cleanup-rig.ts';
 import { shared } from '../support/installation/shared.ts';
@@ -55,6 +56,15 @@ test("it doesn't report success while a deleted namespace is stuck", async () =>
   assert.match(await cleanup('--yes'), /Removed 1 role.*exit 0$/s);
   assert.match(await cleanup('stuk --yes'), /^Vault has no .* for stuk in /);
   assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test('the role of a doctor that is running or was killed belongs to no namespace', async () => {
+  const role = `auth/prod-pods/role/${TRIAL_ROLE}`;
+  await write(role, { token_policies: 'prod-own-folder' });
+  const output = await changesNothing('--yes');
+  await vault.request('DELETE', role);
+  assert.match(output, /exit 0$/);
+  assert.ok(!output.includes(TRIAL_ROLE), output);
 });
 
 test('with two servers, it exits with 2', async () => {

@@ -10,6 +10,7 @@ import { parse } from 'yaml';
 import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/cli/common/access/marks.ts';
 import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
 import { setupTerraform } from '../../src/cli/setup/terraform/terraform.ts';
+import { TRIAL_ROLE } from '../../src/shared/wire/role-name.ts';
 import { formerCheckout } from '../support/former/former-dist.ts';
 import { shared } from '../support/installation/shared.ts';
 import { quoting } from '../support/quoting.ts';
@@ -348,7 +349,7 @@ test('the imports stop at whatever would cut pods off, or leave a grant behind',
 test('a layout is refused while an unlisted namespace has a role', async () => {
   using tofu = await Tofu.initialized(vault);
   await tofu.apply(setupTerraform(planOf('moved')));
-  for (const role of ['shop', 'shop.ledger', 'shop-eu', 'team-a', 'prod'])
+  for (const role of ['shop', 'shop.ledger', 'shop-eu', 'team-a', 'prod', TRIAL_ROLE])
     await createRole('moved', role);
   const [pod, before] = [await podOf('moved', 'shop'), await stateOf(vault, 'moved')];
   const file = setupTerraform(planOf('moved', ACCESS));

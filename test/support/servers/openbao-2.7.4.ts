@@ -97,7 +97,7 @@ function failingEarlier(responder: Responder): Responder {
       const body = Buffer.concat(held.body).toString();
       const { errors } = fieldsIn(body);
       const [, field, why] =
-        /error converting input .* for field (".+?"): (.*)/.exec(String(errors)) ?? [];
+        /error converting input.* for field (".+?"): (.*)/.exec(String(errors)) ?? [];
       if (field === undefined) return send(responder, 400, body, held.headers);
       const error = `Field canonicalization failed: failed to get field ${field}: ${why}`;
       sendJson(responder, 500, { errors: [error] });
