@@ -19,7 +19,8 @@ import { readHead } from '../../shared/base/read-head.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { LateError, timeoutAt } from '../../shared/base/timeouts.ts';
 import { clientTls } from '../../shared/base/trust.ts';
-import { about, type Finding, hasFailed } from './finding.ts';
+import { hasFailed } from '../common/findings/report.ts';
+import { about, type Finding } from './finding.ts';
 
 /** The result of a GET request without credentials. */
 export type HttpProbe =

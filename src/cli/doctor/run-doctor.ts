@@ -14,6 +14,12 @@ import { isKubeError, type KubeError } from '../../shared/kube/api/kube-error.ts
 import { choiceIn } from '../../shared/kube/api/kubeconfig.ts';
 import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
+import {
+  hasFailed,
+  renderJson,
+  renderTable,
+  withChoiceInAdvice,
+} from '../common/findings/report.ts';
 import { examineKubelets } from './cluster/api-server.ts';
 import { type Election, examineElection, examineRaftDir } from './cluster/election.ts';
 import { examineHealing } from './cluster/healing.ts';
@@ -22,15 +28,7 @@ import { examineKubernetes } from './cluster/kubernetes.ts';
 import { examineRollouts } from './cluster/rollouts.ts';
 import { examineSpread } from './cluster/spread.ts';
 import type { DoctorCommand, DoctorDeps } from './deps.ts';
-import {
-  about,
-  type Finding,
-  hasFailed,
-  podHeadline,
-  renderJson,
-  renderTable,
-  withChoiceInAdvice,
-} from './finding.ts';
+import { about, type Finding, podHeadline } from './finding.ts';
 import { examinePod } from './pod/one-pod.ts';
 import { examinePods, type PodSummary, summarizePods } from './pod/pod-summary.ts';
 import { examineTokens } from './pod/tokens.ts';

@@ -1,4 +1,4 @@
-import { type Finding, findingName } from '../../../src/cli/doctor/finding.ts';
+import { type Finding, findingName } from '../../../src/cli/common/findings/report.ts';
 
 /** `result check subject: reason → remedy`, as tests match it. */
 export function inShort(finding: Finding): string {

@@ -1,14 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import {
-  about,
-  type Finding,
-  hasFailed,
-  podHeadline,
-  renderJson,
-  renderTable,
-} from '../../../../src/cli/doctor/finding.ts';
+import { hasFailed, renderJson, renderTable } from '../../../../src/cli/common/findings/report.ts';
+import { about, type Finding, podHeadline } from '../../../../src/cli/doctor/finding.ts';
 
 const OK = about('vault.sealed').ok('it is unsealed');
 const WARNING = about('pods.waiting', 'shop/web').warning('it waits', 'look closer');

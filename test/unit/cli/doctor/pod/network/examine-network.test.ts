@@ -3,7 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { type Finding, renderJson, renderTable } from '../../../../../../src/cli/doctor/finding.ts';
+import {
+  type Finding,
+  renderJson,
+  renderTable,
+} from '../../../../../../src/cli/common/findings/report.ts';
 import {
   type ClusterObjects,
   objectsFromApiServer,
