@@ -14,6 +14,9 @@ import { NAMESPACE_ROLE, tokenIssuer } from './vault/service-accounts.ts';
 
 type Answer = { data: Record<string, unknown>; auth: { client_token: string } };
 
+/** The last one is the login with an empty token, which shows whether Vault can fetch the cluster's keys. */
+const ONLY_ASKING = /^sys\/(?:capabilities-self|wrapping\/(?:lookup|unwrap))$|-accounts\/login$/;
+
 export const WITH_FILE = { filename: 'access.yaml' };
 
 export async function setupRig() {
@@ -48,7 +51,7 @@ export async function setupRig() {
     const entries = readFileSync(vault.auditFile).subarray(start).toString().match(/^\{.+/gm) ?? [];
     const changes = entries
       .map((line) => JSON.parse(line))
-      .filter(({ type, request }) => type === 'request' && request.path !== 'sys/capabilities-self')
+      .filter(({ type, request }) => type === 'request' && !ONLY_ASKING.test(request.path))
       .filter(({ request }) => !['read', 'list'].includes(request.operation))
       .map(({ request }) => request.path);
     assert.deepEqual(changes, [], printed);

@@ -58,7 +58,7 @@ async function apply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
   progress('reading the cluster and Vault');
   const client = deps.connect();
   const { plan, installation } = await loadPlan(flags, options, { ...deps, connect: () => client });
-  using administrator = await connectAsAdministrator(plan.vault, deps);
+  await using administrator = await connectAsAdministrator(plan.vault, deps);
   const { session, vaultCli } = administrator;
   const run = { ...command, thisRun: commandLine('kubernetes-vault', deps.args), vaultCli };
   const planned = await planChanges(session, plan, run, directory);

@@ -36,7 +36,7 @@ export async function runScript(command: ScriptCommand, deps: ScriptDeps): Promi
   const print = (lines: readonly string[]) => deps.print(printable(lines));
   try {
     const plan = (await json(deps.stdin)) as SetupPlan;
-    using administrator = await connectAsAdministrator(plan.vault, deps);
+    await using administrator = await connectAsAdministrator(plan.vault, deps);
     const { session, vaultCli } = administrator;
     const thisRun = commandLine(startOf(command.script), deps.args.slice(2));
     const run = { ...command, thisRun, vaultCli };

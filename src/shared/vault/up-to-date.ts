@@ -48,7 +48,7 @@ export async function upToDateClient(
   signal?: AbortSignal,
 ): Promise<VaultClient> {
   const marker = await writeMarker(vault, 60, signal && { signal });
-  return await clientAfter(vault, marker, clock, signal);
+  return await clientAfter(vault, marker, clock, WAITS_MS, signal);
 }
 
 /**
@@ -71,7 +71,8 @@ export async function forwardingClient(
   };
   try {
     return {
-      ...followingOwnWrites(await clientAfter(forwarding, marker, clock)),
+      // A person waits for a command, so its first check comes at once.
+      ...followingOwnWrites(await clientAfter(forwarding, marker, clock, [0, ...WAITS_MS])),
       [Symbol.asyncDispose]: removeMarker,
     };
   } catch (error) {
@@ -110,10 +111,11 @@ async function clientAfter(
   vault: VaultClient,
   marker: Marker,
   clock: Clock,
+  waitsMs: readonly number[],
   signal?: AbortSignal,
 ): Promise<VaultClient> {
   let lag: VaultError | undefined;
-  for (const waitMs of WAITS_MS) {
+  for (const waitMs of waitsMs) {
     await pause(clock, waitMs, signal);
     lag = await checkForMarker(vault, marker, signal && { signal });
     if (lag === undefined) break;

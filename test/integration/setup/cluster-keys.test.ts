@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Administrator, publishingIssuer } from '../../support/setup.ts';
-import { setupRig } from '../../support/setup-rig.ts';
+import { granting, setupRig } from '../../support/setup-rig.ts';
 import { stateInVault, valuesFilesOf } from '../../support/setup-state.ts';
 import { tokenIssuer } from '../../support/vault/service-accounts.ts';
 
@@ -40,6 +40,35 @@ test('a cluster that already has a copy is never refused, and gets its new keys'
   const later = planOf('copy', { cluster: { issuer, keys: [rotated.publicKeyPem] } });
   assert.match(await administrator.setsUp(later, '2>&1'), /so it keeps a copy/);
   await logIn('copy', rotated.token({ namespace: 'shop', issuer }));
+});
+
+test('a copy that still verifies tokens gets a new key without a trial, during which logins would fail', async () => {
+  using published = await publishingIssuer();
+  const [{ issuer }, administrator] = [published, new Administrator(vault)];
+  await administrator.setsUp(planOf('added'));
+  const keys = [cluster.publicKeyPem, published.state.signer.publicKeyPem];
+  const printed = await administrator.setsUp(
+    planOf('added', { cluster: { issuer, keys } }),
+    '2>&1',
+  );
+  assert.doesNotMatch(printed, /checking that Vault can fetch/);
+  await logIn('added', cluster.token({ namespace: 'shop' }));
+  await administrator.types(/^ {2}printf .*/m.exec(printed)?.[0] ?? 'false');
+  await logIn('added', published.state.signer.token({ namespace: 'shop', issuer }));
+});
+
+test('a run notices that Vault can no longer fetch the keys, and still makes its changes', async () => {
+  using published = await publishingIssuer();
+  const administrator = new Administrator(vault);
+  const plan = planOf('later', { cluster: { issuer: published.issuer } });
+  await administrator.setsUp(plan);
+  assert.doesNotMatch(await administrator.setsUp(plan, '2>&1'), /cannot fetch/);
+  published.state.refused = /keys/;
+  const printed = await administrator.setsUp({ ...plan, ...granting('secret/mail') }, '2>&1');
+  assert.match(
+    printed,
+    /later-grants.shop.*Vault is ready.*cannot fetch the cluster's signing keys/s,
+  );
 });
 
 test('after a new issuer that Vault cannot reach, the earlier one still works', async () => {

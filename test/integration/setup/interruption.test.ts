@@ -1,8 +1,9 @@
 /** Wherever a run ends, the same command completes it. The runs are in this process, because there are about a hundred. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
 import { runScript, type ScriptCommand } from '../../../src/cli/setup/run-script.ts';
 import { systemClock } from '../../../src/shared/base/clock.ts';
@@ -22,11 +23,20 @@ const LOST = { status: 400, body: '{"errors": ["the run has ended"]}' };
 type Flags = Partial<ScriptCommand>;
 type Run = readonly [changes: (plan: SetupPlan) => SetupPlan, flags?: Flags];
 
+/** These requests store nothing of the setup. */
+const NO_CHANGE = /\/(?:capabilities-self|wrapping\/\w+)$/;
+
 /** Vault gets only the first `limit` changes. Returns the output if the run fails. */
-async function run(administrator: Administrator, plan: SetupPlan, flags: Flags, limit: number) {
+async function run(
+  administrator: Administrator,
+  plan: SetupPlan,
+  flags: Flags,
+  limit: number,
+  afterPlan = () => {},
+) {
   let [changes, said] = [0, ''];
   proxy.insteadOf(({ method, url }) => {
-    if (method !== 'GET' && !url.endsWith('/capabilities-self')) changes += 1;
+    if (method !== 'GET' && !NO_CHANGE.test(url)) changes += 1;
     return changes > limit ? LOST : undefined;
   });
   const code = await runScript(
@@ -40,7 +50,7 @@ async function run(administrator: Administrator, plan: SetupPlan, flags: Flags, 
       variables: { ...administrator.environment, VAULT_ADDR: proxy.url },
       readFile: (path) => readFileSync(path, 'utf8'),
       clock: systemClock,
-      print: () => {},
+      print: afterPlan,
       complain: (text) => (said += text),
     },
   );
@@ -97,6 +107,43 @@ test('a rebuilt cluster with new keys, another folder and another grant', () => 
     [changed, { asGiven: ['cluster', 'folder'] }],
   );
 });
+
+test('a trial of an issuer that Vault cannot reach ends with new copies of the keys', async () => {
+  using published = await publishingIssuer();
+  published.state.refused = /keys/;
+  const [{ issuer }, keys] = [published, [tokenIssuer().publicKeyPem.trim()]];
+  const rotated = (plan: SetupPlan) => ({
+    ...withGrant('shop')(plan),
+    cluster: { ...plan.cluster, issuer, keys },
+  });
+  await assertResumable('unreachable', [[(plan) => plan]], [rotated]);
+});
+
+for (const [change, grantee] of Object.entries({ rewrite: 'shop', delete: 'blog' })) {
+  test(`a rule that is added to a policy after the plan to ${change} it is kept`, async () => {
+    const administrator = new Administrator(vault);
+    const plan = withGrant('shop')({ ...planFor(vault, cluster, change), folder: change });
+    await run(administrator, plan, {}, Infinity);
+    const [name, rule] = [
+      `${change}-grants.shop`,
+      'path "secret/data/x" { capabilities = ["deny"] }',
+    ];
+    const addRule = mock.fn(() => {});
+    addRule.mock.mockImplementationOnce(() => {
+      const command = `{ vault policy read ${name}; echo '${rule}'; } | vault policy write ${name} -`;
+      execFileSync('sh', ['-c', command], { env: administrator.environment });
+    });
+    const next = {
+      ...plan,
+      grants: [{ namespaces: [grantee], read: ['secret/other'], write: [] }],
+    };
+    const said = await run(administrator, next, {}, Infinity, addRule);
+    assert.match(said ?? '', /Someone has changed the policy .*-grants.shop during this run/);
+    assert.equal(await run(administrator, next, {}, Infinity), undefined);
+    const stored = await administrator.types(`vault policy read ${name}`);
+    assert.ok(stored.includes(rule) && !stored.includes('mail'), stored);
+  });
+}
 
 test('a removal', () =>
   assertResumable('removed', [[withGrant('shop')]], [(plan) => plan, { removes: true }]));

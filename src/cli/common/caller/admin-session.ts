@@ -22,23 +22,13 @@ interface List {
   readonly keyInfo: Fields;
 }
 
-interface SessionOptions {
-  /**
-   * Whether each answer is checked against a standby that lags, at the cost of a write and up to twice the requests.
-   * Without that, an answer reflects only this session's own changes.
-   */
-  readonly provesReads?: boolean;
-}
-
 export class AdminSession implements AsyncDisposable {
   readonly server: Caller['server'];
   readonly #caller: Caller;
   readonly #progress: (line: string) => void;
-  readonly #options: Required<SessionOptions>;
   #client: Promise<VaultClient & AsyncDisposable> | undefined;
 
-  constructor(caller: Caller, progress: (line: string) => void, options: SessionOptions = {}) {
-    this.#options = { provesReads: true, ...options };
+  constructor(caller: Caller, progress: (line: string) => void) {
     this.server = caller.server;
     this.#caller = caller;
     this.#progress = progress;
@@ -127,8 +117,6 @@ export class AdminSession implements AsyncDisposable {
   }
 
   async #send(request: VaultRequest, options?: CallOptions): Promise<string> {
-    if (!this.#options.provesReads)
-      return await patientClient(this.#caller).send({ ...request, upToDate: true }, options);
     this.#client ??= forwardingClient(patientClient(this.#caller), this.#caller.clock);
     return await (await this.#client).send(request, options);
   }

@@ -6,21 +6,33 @@ export type Action =
   | { readonly kind: 'disable'; readonly mount: string }
   | { readonly kind: 'write'; readonly path: string; readonly body: Fields }
   | { readonly kind: 'delete'; readonly path: string }
-  /** The text may have placeholders for the accessors of mounts that don't exist yet. */
-  | { readonly kind: 'write-policy'; readonly name: string; readonly text: string }
+  | PolicyChange
   | Discovery
   | { readonly kind: 'write-file'; readonly file: string; readonly text: string }
   | { readonly kind: 'delete-file'; readonly file: string };
 
+/** A policy is replaced as a whole, so the change is made only if nobody has edited the policy since the plan. */
+export interface PolicyChange {
+  readonly kind: 'change-policy';
+  readonly name: string;
+  /** Undefined if the policy doesn't exist. */
+  readonly before: string | undefined;
+  /** Undefined deletes the policy. The text may have placeholders for the accessors of mounts that don't exist yet. */
+  readonly after: string | undefined;
+}
+
 /** Only an attempt shows whether Vault can fetch the cluster's keys. */
 export interface Discovery {
   readonly kind: 'discover-keys';
+  readonly mount: string;
   readonly issuer: string;
   readonly body: Fields;
-  /** The configuration with new copies, for a Vault that already depends on a copy. */
+  /** The configuration with new copies, for a Vault that has depended on a copy. */
   readonly fallback: Fields | undefined;
-  /** The configuration to return to otherwise. Undefined if this run has enabled the mount. */
+  /** The configuration to return to otherwise, if there is one. */
   readonly previous: Fields | undefined;
+  /** This run has enabled the mount, so it removes the mount after a failure. */
+  readonly isNewMount: boolean;
 }
 
 export interface Description {

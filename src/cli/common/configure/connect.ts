@@ -11,7 +11,7 @@ import { findServer, sameAddress, TwoServersError } from '../caller/server.ts';
 import { linesOf } from './change.ts';
 import { Refusal } from './refusal.ts';
 
-export interface Administrator extends Disposable {
+export interface Administrator extends AsyncDisposable {
   readonly session: AdminSession;
   /** How the user's shell calls the same Vault, for the commands in advice. */
   readonly vaultCli: string;
@@ -37,15 +37,19 @@ export async function connectAsAdministrator(
     );
   });
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
+  const session = new AdminSession(caller, progress);
   return {
-    session: new AdminSession(caller, progress, { provesReads: false }),
+    session,
     vaultCli: inUsersShell(
       installedCli(program, deps.variables),
       deps.variables,
       address,
       namespace,
     ),
-    [Symbol.dispose]: () => caller[Symbol.dispose](),
+    async [Symbol.asyncDispose]() {
+      await session[Symbol.asyncDispose]();
+      caller[Symbol.dispose]();
+    },
   };
 }
 

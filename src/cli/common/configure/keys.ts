@@ -3,11 +3,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { elements, type Fields } from '../../../shared/base/json.ts';
 import { ALGORITHMS, usesDiscovery } from '../access/issuer.ts';
 import type { Change } from './change.ts';
+import { withoutTrialMark } from './discovery.ts';
 import { refuseToUndo, type Situation, writeCommand } from './situation.ts';
 
 export interface KeysPlan {
   readonly change?: Change;
   readonly notes: readonly string[];
+  /** Vault already fetches the keys from the issuer, so this run has no trial of that. */
+  readonly reliesOnDiscovery?: true;
 }
 
 const NOTE_ON_COPY =
@@ -18,47 +21,52 @@ export function planKeys(situation: Situation): KeysPlan {
   const { issuer } = plan.cluster;
   const path = `auth/${names.accounts}/config`;
   const keys = plan.cluster.keys.map((key) => key.trim());
+  const { config, trial } = withoutTrialMark(vault.keyConfig);
   const current = Object.fromEntries(
-    Object.entries(vault.keyConfig).filter(([name, value]) => name !== 'status' && !isEmpty(value)),
+    Object.entries(config).filter(([name, value]) => name !== 'status' && !isEmpty(value)),
   );
   const { withCopy, withDiscovery } = newConfigs(current, issuer, keys);
   refuseConflicts(situation, path, current, withCopy);
 
   // The mount for the pods is enabled only after a discovery has worked.
   const hasWorked =
+    trial === undefined &&
     current['oidc_discovery_url'] === issuer &&
     (vault.mounts.has(names.pods) || 'oidc_discovery_ca_pem' in current);
-  if (!plan.copyKeys && (hasWorked || hasOwnSource(current))) return { notes: [] };
+  if (!plan.copyKeys && hasOwnSource(current)) return { notes: [] };
+  if (!plan.copyKeys && hasWorked) return { notes: [], reliesOnDiscovery: true };
   const copies = elements(current['jwt_validation_pubkeys']);
-  if (isDeepStrictEqual(copies, keys)) {
-    // Trying discovery is a change, and would fail logins for a moment if Vault cannot fetch the keys.
-    const advice = [
-      `Warning: Vault has a copy of the cluster's signing keys, so no pod can start after the cluster rotates them. Once Vault can reach ${issuer}, let it fetch them:`,
-      writeCommand(run, path, withDiscovery),
-    ];
-    return { notes: usesDiscovery(plan) ? advice : [] };
-  }
   const details = copies
     .filter((key) => !keys.includes(String(key)))
     .map(() => '  < a key that the cluster no longer lists');
-  if (!usesDiscovery(plan)) {
-    const summary = `copy the cluster's keys to ${path}`;
-    return {
-      change: { kind: 'write', path, body: withCopy, summary, details },
-      notes: [NOTE_ON_COPY],
+
+  // A copy that still verifies tokens is never replaced by a trial, during which every login could fail.
+  const hasWorkingCopy = details.length < copies.length;
+  if (usesDiscovery(plan) && !hasWorkingCopy) {
+    const hadCopy = copies.length > 0 || trial === 'of-copy';
+    const change: Change = {
+      kind: 'discover-keys',
+      mount: names.accounts,
+      issuer,
+      body: withDiscovery,
+      fallback: hadCopy ? withCopy : undefined,
+      previous: vault.mounts.has(names.accounts) && trial === undefined ? current : undefined,
+      isNewMount: !vault.mounts.has(names.accounts),
+      summary: `let ${path} fetch the cluster's keys from ${issuer}, or ${hadCopy ? 'copy them' : 'stop'} if Vault cannot`,
+      details,
     };
+    return { change, notes: [] };
   }
-  const fallback = copies.length > 0 ? withCopy : undefined;
-  const change: Change = {
-    kind: 'discover-keys',
-    issuer,
-    body: withDiscovery,
-    fallback,
-    previous: vault.mounts.has(names.accounts) ? current : undefined,
-    summary: `let ${path} fetch the cluster's keys from ${issuer}, or ${fallback ? 'copy them' : 'stop'} if Vault cannot`,
-    details,
+  const advice = [
+    `Warning: Vault has a copy of the cluster's signing keys, so no pod can start after the cluster rotates them. Once Vault can reach ${issuer}, let it fetch them:`,
+    writeCommand(run, path, withDiscovery),
+  ];
+  if (isDeepStrictEqual(copies, keys)) return { notes: usesDiscovery(plan) ? advice : [] };
+  const summary = `copy the cluster's keys to ${path}`;
+  return {
+    change: { kind: 'write', path, body: withCopy, summary, details },
+    notes: usesDiscovery(plan) ? advice : [NOTE_ON_COPY],
   };
-  return { change, notes: [] };
 }
 
 function isEmpty(value: unknown): boolean {

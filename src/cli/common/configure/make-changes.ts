@@ -2,14 +2,14 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
-import type { Fields } from '../../../shared/base/json.ts';
-import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import type { namesInVault } from '../access/plan.ts';
 import type { AdminSession } from '../caller/admin-session.ts';
-import type { Change, Discovery, Step } from './change.ts';
+import type { Change, PolicyChange, Step } from './change.ts';
+import { discoverKeys } from './discovery.ts';
 import { withAccessors } from './policies.ts';
-import { Refusal, Stop } from './refusal.ts';
-import { type AuthMounts, ignoreDenial, policyPath, readAuthMounts } from './vault-state.ts';
+import { Stop } from './refusal.ts';
+import { type AuthMounts, policyPath, policyTextIn, readAuthMounts } from './vault-state.ts';
 
 interface Target {
   readonly session: AdminSession;
@@ -22,7 +22,8 @@ interface Target {
 export async function makeChanges(steps: readonly Step[], target: Target): Promise<void> {
   const { session } = target;
   for (const step of steps) {
-    const hasPolicies = step.some(({ kind }) => kind === 'write-policy');
+    const hasPolicies = step.some(({ kind }) => kind === 'change-policy');
+    if (hasPolicies) await session.catchUp();
     const mounts = hasPolicies ? await readAccessors(target) : new Map();
     await session.forEach('changing Vault', step, async (change) => {
       try {
@@ -49,7 +50,7 @@ async function readAccessors({ session, names }: Target): Promise<AuthMounts> {
 }
 
 async function make(change: Change, mounts: AuthMounts, target: Target): Promise<unknown> {
-  const { session, names, directory } = target;
+  const { session, directory } = target;
   switch (change.kind) {
     case 'enable':
       return await session.write(`sys/auth/${change.mount}`, change.body);
@@ -59,17 +60,45 @@ async function make(change: Change, mounts: AuthMounts, target: Target): Promise
       return await session.write(change.path, change.body);
     case 'delete':
       return await session.delete(change.path);
-    case 'write-policy':
-      return await session.write(policyPath(change.name), {
-        policy: withAccessors(change.text, mounts, names),
-      });
+    case 'change-policy':
+      return await changePolicy(change, mounts, target);
     case 'discover-keys':
-      return await discoverKeys(change, target);
+      return await discoverKeys(change, session, target.progress);
     case 'write-file':
       return writeFileSync(join(directory, change.file), change.text);
     case 'delete-file':
       return rmSync(join(directory, change.file));
   }
+}
+
+/** OpenBao resets these settings of a policy unless a write repeats them. */
+const POLICY_SETTINGS = [
+  'cas_required',
+  'expiration',
+  'allow_wildcards_in_identity_templates',
+  'allow_slashes_in_identity_templates',
+];
+
+async function changePolicy(
+  { name, before, after }: PolicyChange,
+  mounts: AuthMounts,
+  { session, names }: Target,
+): Promise<unknown> {
+  const path = policyPath(name);
+  const stored = await session.read(path);
+  if (policyTextIn(stored) !== before) {
+    throw new Stop(
+      `Someone has changed the policy ${name} during this run, so the run has left that policy alone.`,
+      'The earlier changes were made. Run the same command again.',
+    );
+  }
+  if (after === undefined) return await session.delete(path);
+  return await session.write(path, {
+    ...Object.fromEntries(POLICY_SETTINGS.map((setting) => [setting, stored?.[setting]])),
+    // Only OpenBao has versions of policies. With them, not even a change since the read above is lost.
+    cas: stored?.['version'],
+    policy: withAccessors(after, mounts, names),
+  });
 }
 
 const DISABLE_MS = 3_600_000;
@@ -91,60 +120,4 @@ async function disableMount(mount: string, { session, progress }: Target): Promi
       progress(`Vault has not finished deleting auth/${mount} yet`);
     }
   }
-}
-
-/** Vault waits for an issuer behind a firewall until its own request times out. */
-const DISCOVERY = { deadlineMs: 20_000 };
-/** A token without claims, and with a signature that no key has made. */
-const EMPTY_TOKEN = 'eyJhbGciOiJSUzI1NiJ9.e30.AAAA';
-
-async function discoverKeys(discovery: Discovery, target: Target): Promise<void> {
-  const { session, names, progress } = target;
-  const { issuer, body, fallback, previous } = discovery;
-  const config = `auth/${names.accounts}/config`;
-  progress(`checking that Vault can fetch the cluster's keys from ${issuer}`);
-  const written = await session.write(config, body, DISCOVERY).catch(vaultFailure);
-  if (!isVaultError(written) && (await hasFetchedKeys(target))) return;
-  if (fallback) {
-    await session.write(config, fallback);
-    progress(
-      `warning: Vault cannot fetch the keys from ${issuer}, so it keeps a copy. No pod can start after the cluster rotates them`,
-    );
-    return;
-  }
-  const lines = [
-    `Vault cannot fetch the cluster's signing keys from ${issuer}. Vault's log has the cause.`,
-    'Let Vault reach that address. With a copy of the keys instead, no pod can start after the cluster rotates them, as EKS and GKE do by themselves.',
-    'If you do mean to use a copy, write this in the access file: copy-keys: true',
-  ];
-  if (await undoDiscovery(previous, target)) throw new Refusal(...lines);
-  throw new Stop(
-    ...lines,
-    `Only the mount auth/${names.accounts} has changed. The next run uses it.`,
-  );
-}
-
-/** Vault fetches the keys only at a login. If it finds the signature of the empty token wrong, it has got them. */
-async function hasFetchedKeys({ session, names }: Target): Promise<boolean> {
-  const login = { role: 'role-id', jwt: EMPTY_TOKEN };
-  const answer = await session
-    .write(`auth/${names.accounts}/login`, login, DISCOVERY)
-    .catch(vaultFailure);
-  return isVaultError(answer) && answer.reason === 'wrong-signature';
-}
-
-/** Returns false if the token may not remove the mount that this run has enabled. */
-async function undoDiscovery(
-  previous: Fields | undefined,
-  { session, names }: Target,
-): Promise<boolean> {
-  if (previous === undefined)
-    return (
-      (await session.delete(`sys/auth/${names.accounts}`).then(() => true, ignoreDenial)) ?? false
-    );
-  // Vault rejects an empty configuration, and a discovery that it can't check.
-  const restored = await session
-    .write(`auth/${names.accounts}/config`, previous, DISCOVERY)
-    .catch(vaultFailure);
-  return !isVaultError(restored);
 }

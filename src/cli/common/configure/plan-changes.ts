@@ -3,9 +3,10 @@ import { namesInVault, type SetupPlan } from '../access/plan.ts';
 import type { AdminSession } from '../caller/admin-session.ts';
 import type { Change, Step } from './change.ts';
 import { destinationObjections } from './destination.ts';
+import { cannotFetch, fetchesKeys } from './discovery.ts';
 import { type Engines, engineOf, hasVersions, withEngines } from './engines.ts';
 import { folderWarnings, refuseFolderInUse, refuseNewOverlap } from './folders.ts';
-import { planKeys } from './keys.ts';
+import { type KeysPlan, planKeys } from './keys.ts';
 import {
   describeMounts,
   disableLockout,
@@ -59,7 +60,8 @@ export async function planChanges(
   refuseNewOverlap(situation);
   await refuseFolderInUse(situation, (folder) => listFolder(session, vault.engines, folder));
   refuseUnlistedRoles(situation);
-  const planned = stepsFor(situation);
+  const keys = planKeys(situation);
+  const planned = stepsFor(situation, keys);
 
   const tuned = mountsToRetune(situation).map(
     (one) => [`sys/auth/${one}/tune`, 'update', 'sudo'] as const,
@@ -69,15 +71,17 @@ export async function planChanges(
   for (const change of isDryRun ? [] : planned.values.changes) {
     if ('file' in change) requireWritable(directory, change.file, change.kind === 'delete-file');
   }
+  // An issuer's outage may be brief, and must not keep anyone from revoking a grant.
+  if (keys.reliesOnDiscovery && !(await fetchesKeys(session, names.accounts, vault.keyConfig)))
+    return { ...planned, warnings: [...planned.warnings, ...cannotFetch(given.cluster.issuer)] };
   return planned;
 }
 
-function stepsFor(situation: Situation): Planned {
+function stepsFor(situation: Situation, { change: keys, notes: notesOnKeys }: KeysPlan): Planned {
   const { plan, names, vault } = situation;
   const values = planValues(situation);
   const roles = planRoles(situation);
   const policies = planPolicies(situation);
-  const { change: keys, notes: notesOnKeys } = planKeys(situation);
   const login = `auth/${names.accounts}/role/role-id`;
   const createsLogin = (change: Change) =>
     'path' in change && change.path === login && !vault.roles.has(login);

@@ -9,7 +9,7 @@ import { refuseLostRules, rulesLeftBehind } from './own-rules.ts';
 import { hasMarker, pathOf, rulesAboveMarker, rulesIn, textBelowMarker } from './policy-text.ts';
 import { Refusal, Stop } from './refusal.ts';
 import type { Situation } from './situation.ts';
-import { type AuthMounts, policyPath } from './vault-state.ts';
+import type { AuthMounts } from './vault-state.ts';
 
 const PLACEHOLDERS = { accountsAccessor: '<accounts-accessor>', podsAccessor: '<pods-accessor>' };
 
@@ -65,10 +65,13 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
     }
     refuseLostRules(situation, name, '');
     const details = difference(linesOf(stored), []);
+    const summary = `delete the policy ${name}`;
     changes.push({
-      kind: 'delete',
-      path: policyPath(name),
-      summary: `delete the policy ${name}`,
+      kind: 'change-policy',
+      name,
+      before: stored,
+      after: undefined,
+      summary,
       details,
     });
   }
@@ -91,7 +94,8 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
       run.dryRun || stored !== undefined || name.startsWith(names.grantsPrefix);
     const details = isWorthShowing ? difference(linesOf(stored), linesOf(text)) : [];
     const summary = `write the policy ${name}`;
-    changes.push({ kind: 'write-policy', name, text: `${text}\n`, summary, details });
+    const after = `${text}\n`;
+    changes.push({ kind: 'change-policy', name, before: stored, after, summary, details });
   }
   // One flag confirms them all, so the message has them all.
   if (leftBehind.length > 0 && !run.rulesChecked) refuseMovedPaths(leftBehind, run.thisRun);

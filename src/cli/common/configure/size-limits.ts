@@ -37,8 +37,8 @@ export async function refuseTooLarge(session: AdminSession, steps: readonly Step
 }
 
 function writeOf(change: Change): Write | undefined {
-  if (change.kind === 'write-policy') {
-    const body = { policy: change.text };
+  if (change.kind === 'change-policy' && change.after !== undefined) {
+    const body = { policy: change.after };
     return { subject: `The policy ${change.name}`, body, remedy: FEWER_RULES };
   }
   if (change.kind !== 'write') return undefined;

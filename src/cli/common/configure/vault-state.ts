@@ -163,10 +163,14 @@ export async function readPolicies(
   const found = await readAll(vault, 'reading policies', names.map(policyPath));
   return new Map(
     names.flatMap((name) => {
-      const policy = found.get(policyPath(name))?.['policy'];
-      return typeof policy === 'string' ? [[name, policy.replaceAll('\r', '').trim()]] : [];
+      const policy = policyTextIn(found.get(policyPath(name)));
+      return policy === undefined ? [] : [[name, policy]];
     }),
   );
+}
+
+export function policyTextIn(stored: Fields | undefined): string | undefined {
+  return text(stored?.['policy'])?.replaceAll('\r', '').trim();
 }
 
 async function readOtherFolderPolicies(
