@@ -2,6 +2,7 @@
 import { namesInVault, type SetupPlan } from '../access/plan.ts';
 import type { AdminSession } from '../caller/admin-session.ts';
 import type { Change, Step } from './change.ts';
+import { refuseHiddenValues } from './decided-values.ts';
 import { destinationObjections } from './destination.ts';
 import { cannotFetch, fetchesKeys } from './discovery.ts';
 import { type Engines, engineOf, hasVersions, withEngines } from './engines.ts';
@@ -60,6 +61,7 @@ export async function planChanges(
   refuseNewOverlap(situation);
   await refuseFolderInUse(situation, (folder) => listFolder(session, vault.engines, folder));
   refuseUnlistedRoles(situation);
+  refuseHiddenValues(situation);
   const keys = planKeys(situation);
   const planned = stepsFor(situation, keys);
 
