@@ -91,7 +91,7 @@ test('the script of setup finishes, although every third connection meets a seal
     kv: 'teams',
     vault: { ...plan.vault, address: front.origin },
   });
-  assert.match(printed, /^Vault is ready/m);
+  assert.match(printed, /^Vault is configured/m);
   assert.ok(front.chosen.slice(before).includes(0));
   assert.match(
     await new Administrator(vault).types('vault policy read balanced-own-folder'),

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { version } from '../../src/shared/base/version.ts';
 import { Applier } from '../support/chart/applying.ts';
+import { failed, findings } from '../support/chart/doctors-kubelet.ts';
 import { CHART } from '../support/chart/helm.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
 import { shared } from '../support/installation/shared.ts';
@@ -50,8 +51,10 @@ test('a dry run, a missing answer and a value that Helm rejects all change nothi
 });
 
 test('--skip-helm stops after the values, which Helm installs under any name', async () => {
-  const { code, helm: calls } = await user.applies('--skip-helm', 'echo y |');
+  const { code, output, helm: calls } = await user.applies('--skip-helm', 'echo y |');
   assert.deepEqual([code, calls], [0, []]);
+  assert.match(output, /^Not tried yet: that the controllers can create a role/m);
+  assert.doesNotMatch(output, /\bready\b/);
   await helm(
     `install kv-kubernetes-vault ${CHART} --create-namespace -f values.setup.yaml --set replicas=7`,
   );
@@ -71,8 +74,8 @@ test('a value that was given by hand stops the run, until it is in values.own.ya
     'HELM_KUBECONTEXT=other HELM_KUBETOKEN=other',
   );
   assert.equal(code, 0, output);
-  assert.match(output, /^0 failed\n.* is ready in the cluster prod/m);
-  assert.doesNotMatch(output, /noise/);
+  assert.match(output, /: 0 failed, 0 warnings, 5 ok\n.* is ready in the cluster prod/);
+  assert.doesNotMatch(output, /it works|another container/);
   assert.equal(await hasGrant(), true);
   const grants = [{ namespaces: ['shop'] }];
   assert.partialDeepStrictEqual(await releaseValues(), { replicas: 7, namespaceRoles: { grants } });
@@ -81,10 +84,10 @@ test('a value that was given by hand stops the run, until it is in values.own.ya
 test("in a colleague's directory, a removed grant doesn't count as a dropped value, and a failed doctor fails the run", async () => {
   const colleague = new Applier(vault, plane, ACCESS);
   colleague.folder.write('values.own.yaml', 'replicas: 7\n');
-  colleague.folder.write('doctor', '1 failed\n');
+  colleague.doctor = () => findings(failed('namespace-roles.rights'));
   const { code, output } = await colleague.applies();
   assert.equal(code, 1);
-  assert.match(output, /^1 failed\n.*the doctor has failed/m);
+  assert.match(output, /it is broken\n +→ repair it\n.*: 1 failed.*\n.*the doctor has failed/);
   assert.deepEqual((await releaseValues()).namespaceRoles.grants, []);
   assert.equal(await hasGrant(), false);
 });
@@ -126,10 +129,10 @@ test('after a failure of Helm, the doctor is not run, and the advice returns to 
     'instead',
     `exec helm upgrade kv-kubernetes-vault ${CHART} -n kubernetes-vault --reuse-values --set replicas=2 --wait=watcher --timeout 1ms`,
   );
-  const { code, output, helm: calls } = await user.applies();
+  const { code, output } = await user.applies();
   await user.types('rm instead');
   assert.equal(code, 1);
-  assert.ok(!calls.includes('test'));
+  assert.doesNotMatch(output, /doctor/);
   assert.ok(
     output.includes(`in version ${version()}:\n  helm rollback kv-kubernetes-vault ${revision} `),
     output,
@@ -146,6 +149,7 @@ test('an interrupted run lets Helm end first', async () => {
   const { code, helm: calls } = await user.applies();
   await user.types('rm instead');
   assert.deepEqual([code, calls.at(-1)], [130, 'canceled']);
+  assert.equal(await user.types('kubectl get leases -o name'), '');
 });
 
 test('an older CLI does not downgrade the release', async () => {
@@ -168,6 +172,9 @@ for (const [tool, metadata] of Object.entries({
     await patchDeployment(metadata);
     const { code, output, helm: calls } = await user.applies();
     assert.deepEqual([code, calls], [0, []]);
-    assert.match(output, new RegExp(`${tool}.* manages .*\nCommit values.setup.yaml`));
+    assert.match(
+      output,
+      new RegExp(`${tool}.* manages .*\nNot tried yet.*\nCommit values.setup.yaml`),
+    );
   });
 }

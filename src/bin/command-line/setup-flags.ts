@@ -24,7 +24,7 @@ export function addApply(program: Command, choose: (options: ApplyCommand) => vo
     )
     .option(
       '--timeout <duration>',
-      "the time that Helm waits for the controllers (default: Helm's 5m)",
+      'how long to wait for the controllers, and for each pod of the doctor (default: 5m)',
     )
     .option('--force-conflicts', 'let Helm 4 overwrite fields that another tool has changed');
 }

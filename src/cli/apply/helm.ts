@@ -4,7 +4,9 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Duplex, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { isatty } from 'node:tty';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { choiceIn, currentContextName } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
@@ -19,18 +21,25 @@ export interface HelmResult {
 
 /** These could send Helm to another cluster than the kubeconfig's, or make its errors quote the manifests. */
 const IGNORED_VARIABLES = /^HELM_(?:KUBE|DEBUG)/;
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** A terminal that closes sends SIGHUP to Helm too, which would end at once and leave the release locked. */
-const START = ['-c', 'trap "" HUP; exec helm "$@"', 'sh'];
+/**
+ * A terminal that closes sends SIGHUP to Helm too, which would end at once and leave the release locked. And if this
+ * process is killed, its end of the pipe on descriptor 3 closes without a line, and Helm must not go on beside the next run.
+ */
+const START = [
+  '-c',
+  'trap "" HUP; { read -r _ <&3 || kill $$; } >/dev/null 2>&1 & exec helm "$@" 3<&-',
+  'sh',
+];
 const NOT_FOUND = 127;
 
-export class Helm implements Disposable {
+export class Helm implements AsyncDisposable {
   readonly #folder = mkdtempSync(join(tmpdir(), 'kubernetes-vault-apply-'));
   readonly #variables: Environment;
   readonly #directory: string;
   readonly #namespace: string;
   readonly #cluster: readonly string[];
   readonly #running = new Set<ChildProcess>();
+  #isDisposed = false;
 
   constructor(variables: Environment, directory: string, namespace: string) {
     this.#variables = variables;
@@ -42,12 +51,15 @@ export class Helm implements Disposable {
       ...(kubeconfig ? [`--kubeconfig=${kubeconfig}`] : []),
       ...(context ? [`--kube-context=${context}`] : []),
     ];
-    for (const signal of SIGNALS) process.on(signal, this.#onSignal);
   }
 
-  [Symbol.dispose](): void {
+  /** After an interruption, Helm needs a moment to record that it was canceled. Otherwise, the release would stay locked. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
+    const ended = [...this.#running].map((helm) => once(helm, 'close'));
+    for (const helm of this.#running) helm.kill('SIGTERM');
+    await Promise.allSettled(ended);
     rmSync(this.#folder, { recursive: true, force: true });
-    for (const signal of SIGNALS) process.off(signal, this.#onSignal);
   }
 
   /** Saves files for Helm, and returns their directory. */
@@ -69,6 +81,7 @@ export class Helm implements Disposable {
 
   /** @throws Refusal if Helm is not installed */
   async run(...args: readonly string[]): Promise<HelmResult> {
+    if (this.#isDisposed) throw new Error('the run was interrupted');
     const env = Object.fromEntries(
       Object.entries(this.#variables).filter(([name]) => !IGNORED_VARIABLES.test(name)),
     );
@@ -76,14 +89,28 @@ export class Helm implements Disposable {
     const helm = spawn('/bin/sh', [...START, ...all], {
       env,
       cwd: this.#directory,
-      stdio: ['ignore', 'pipe', 'pipe'],
+      // A kubeconfig's login plugin may prompt the user.
+      stdio: [isatty(0) ? 'inherit' : 'ignore', 'pipe', 'pipe', 'pipe'],
     });
+    const [, stdout, stderr, lifeline] = helm.stdio as [
+      unknown,
+      Readable,
+      Readable,
+      Duplex,
+      unknown,
+    ];
+    helm.once('exit', () =>
+      lifeline
+        .on('error', () => {})
+        .resume()
+        .end('\n'),
+    );
     this.#running.add(helm);
     try {
       const [[code, signal], output, errors] = await Promise.all([
         once(helm, 'close'),
-        text(helm.stdout),
-        text(helm.stderr),
+        text(stdout),
+        errorsOf(stderr),
       ]);
       if (code === NOT_FOUND) {
         throw new Refusal(
@@ -100,16 +127,18 @@ export class Helm implements Disposable {
       this.#running.delete(helm);
     }
   }
+}
 
-  /** Helm needs a moment to record that its operation was canceled. Otherwise, the release would stay locked. */
-  readonly #onSignal = (signal: NodeJS.Signals): void => {
-    const ended = [...this.#running].map((helm) => once(helm, 'close'));
-    for (const helm of this.#running) helm.kill('SIGTERM');
-    void Promise.allSettled(ended).then(() => {
-      this[Symbol.dispose]();
-      process.kill(process.pid, signal);
-    });
-  };
+/** Collects Helm's standard error. What comes before Helm's own messages may be a login plugin's prompt, so a terminal shows it. */
+async function errorsOf(stderr: Readable): Promise<string> {
+  let [all, shown] = ['', 0];
+  for await (const part of stderr.setEncoding('utf8')) {
+    all += part;
+    const prompts = all.replace(/^(?:Error:|level=).*/ms, '');
+    if (isatty(2)) process.stderr.write(prompts.slice(shown));
+    shown = prompts.length;
+  }
+  return all;
 }
 
 /**

@@ -1,17 +1,20 @@
-/** Installs or upgrades the release, and runs the doctor. After a failure, it changes nothing more. */
+/** Installs or upgrades the release. After a failure, it changes nothing more. */
 import { join } from 'node:path';
 import type { Clock } from '../../shared/base/clock.ts';
-import { fields, fieldsIn } from '../../shared/base/json.ts';
 import { version } from '../../shared/base/version.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { type Description, linesOf } from '../common/configure/change.ts';
+import type { Description } from '../common/configure/change.ts';
+import { contradictedIn } from '../common/configure/decided-values.ts';
 import type { Planned } from '../common/configure/plan-changes.ts';
 import { type Objection, Refusal, Stop } from '../common/configure/refusal.ts';
 import { FILE_NAMES } from '../common/configure/values-files.ts';
-import type { Helm } from './helm.ts';
-import { doctorsLog, failedPulls, waitingFor } from './pods.ts';
-import { type Release, versionOf } from './release.ts';
-import { changedKeys, downgrade, droppedValues } from './review.ts';
+import type { Helm, HelmResult } from './helm.ts';
+import { abandonedLogins } from './login-mount.ts';
+import { failedPulls, reportWhileWaiting, waitingFor } from './pods.ts';
+import { type Release, readRelease, versionOf } from './release.ts';
+import { parseRendering, type Rendering } from './rendering.ts';
+import { changedKeys, downgrade, droppedValues, lostValues } from './review.ts';
+import { REVISION_LABEL } from './unlock.ts';
 
 export interface HelmFlags {
   readonly timeout?: string | undefined;
@@ -27,12 +30,19 @@ export interface Installer {
   readonly progress: (line: string) => void;
 }
 
-async function upgradeArguments(
+/** Helm gets a copy of the generated values, because the real file is written only after Helm has succeeded. */
+async function upgrade(
   { helm, release, flags }: Installer,
-  files: readonly string[],
-): Promise<string[]> {
+  { situation, values }: Planned,
+  ...more: string[]
+): Promise<HelmResult> {
   const { chartFiles } = await import('./chart-files.ts');
-  return [
+  const { generated, own } = FILE_NAMES;
+  const copy = join(helm.save('values', { [generated]: values.generated }), generated);
+  const files = values.files
+    .filter((file) => file !== own || situation.files.own)
+    .map((file) => (file === generated ? copy : file));
+  return await helm.run(
     ...[
       'upgrade',
       '--install',
@@ -41,83 +51,95 @@ async function upgradeArguments(
       '--create-namespace',
     ],
     ...files.map((file) => `--values=${file}`),
+    `--labels=${REVISION_LABEL}=${release.lastNumber + 1}`,
     // For a release that Helm 3 has written, Helm 4 would choose a way of applying that rejects the first flag.
     ...(flags.forceConflicts ? ['--force-conflicts', '--server-side=true'] : []),
     ...(flags.timeout ? [`--timeout=${flags.timeout}`] : []),
-  ];
+    ...more,
+  );
 }
 
-/**
- * Lets Helm try the upgrade without changing anything, so that a wrong value stops the run before Vault changes.
- */
-export async function previewRelease(
-  installer: Installer,
-  { situation, values }: Planned,
-): Promise<Description & { objections: Objection[] }> {
-  const { helm, release } = installer;
-  const { generated, own } = FILE_NAMES;
-  const saved = join(helm.save('values', { [generated]: values.generated }), generated);
-  const files = values.files
-    .filter((file) => file !== own || situation.files.own)
-    .map((file) => (file === generated ? saved : file));
-  const args = await upgradeArguments(installer, files);
-  const { output, failure } = await helm.run(...args, '--dry-run=server', '--output=json');
+export interface Preview extends Description {
+  readonly rendering: Rendering;
+  readonly objections: readonly Objection[];
+}
+
+/** Lets Helm try the upgrade without changing anything, so that a wrong value stops the run before Vault changes. */
+export async function previewRelease(installer: Installer, planned: Planned): Promise<Preview> {
+  const { release, client } = installer;
+  const { situation } = planned;
+  const { output, failure } = await upgrade(
+    installer,
+    planned,
+    '--dry-run=server',
+    '--output=json',
+  );
   if (failure) throw new Refusal('Helm would fail:', ...failure);
 
+  const rendering = parseRendering(output);
   const where = `the Helm release ${release.name} in the namespace ${situation.plan.namespace}`;
   const { current } = release;
-  if (current === undefined)
-    return { summary: `install ${where}, in version ${version()}`, objections: [] };
-  // Helm 3 announces a first installation before the JSON.
-  const next = fields(fieldsIn(output.slice(output.indexOf('{')))['config']);
+  if (current === undefined) {
+    const summary = `install ${where}, in version ${version()}`;
+    return { summary, rendering, objections: lostValues(release) };
+  }
   const from = versionOf(current);
-  const keys = changedKeys(current.values, next);
+  const keys = changedKeys(current.values, rendering.values);
   return {
     summary:
       from === version()
         ? `upgrade ${where}, which stays in version ${from}`
         : `upgrade ${where} from ${from} to ${version()}`,
     details: keys.length > 0 ? [`  with changes in: ${keys.join(', ')}`] : [],
-    objections: [...downgrade(current, version()), ...droppedValues(situation, current, next)],
+    rendering,
+    objections: [
+      ...downgrade(current, version()),
+      ...droppedValues(situation, current, rendering),
+      ...(await abandonedLogins(client, current.values, rendering.values)),
+    ],
   };
 }
 
-const PROGRESS_EVERY_MS = 10_000;
-
 /** @throws Stop */
-export async function installRelease(
-  installer: Installer,
-  { situation, values }: Planned,
-): Promise<void> {
-  const { helm, client, clock, progress } = installer;
-  const { namespace } = situation.plan;
+export async function installRelease(installer: Installer, planned: Planned): Promise<void> {
+  const { client, progress } = installer;
+  const { plan, run } = planned.situation;
   progress('running Helm, which waits until the controllers are ready');
-  let cancel = () => {};
-  let isRunning = true;
-  let reported = '';
-  const report = (pods: readonly string[]) => {
-    const reason = pods.map((one) => `; ${one}`).join('');
-    if (isRunning) progress(`waiting for Helm${reason === reported ? '' : reason}`);
-    reported = reason;
-  };
-  const reportLater = () => {
-    cancel = clock.callAt(clock.now() + PROGRESS_EVERY_MS, () => {
-      reportLater();
-      void waitingFor(client, namespace).then(report);
-    });
-  };
-  reportLater();
-  const args = await upgradeArguments(installer, values.files);
-  const { failure } = await helm.run(...args, '--wait').finally(() => {
-    isRunning = false;
-    cancel();
+  const reports = reportWhileWaiting(installer, 'Helm', () => waitingFor(client, plan.namespace));
+  const { failure } = await upgrade(installer, planned, '--wait').finally(() =>
+    reports[Symbol.dispose](),
+  );
+  if (failure === undefined) return;
+  throw new Stop(
+    'Vault is up to date, but Helm has failed:',
+    ...failure,
+    ...(await remedy(installer, plan.namespace, failure.join('\n'), run.thisRun)),
+  );
+}
+
+/**
+ * Reads the release back, because a values file may have been edited since the plan, or someone else may have run Helm.
+ * @throws Stop
+ */
+export async function requireInstalled(
+  { helm, release }: Installer,
+  { situation }: Planned,
+): Promise<void> {
+  const found = await readRelease(helm, release.name).catch((error: unknown) => {
+    if (!(error instanceof Refusal)) throw error;
   });
-  if (failure)
-    throw new Stop(
-      'Vault and the values are up to date, but Helm has failed:',
-      ...failure,
-      ...(await remedy(installer, namespace, failure.join('\n'), situation.run.thisRun)),
-    );
+  const current = found && 'current' in found ? found.current : undefined;
+  const isInstalled = current?.hasWorked && versionOf(current) === version();
+  const differing = isInstalled
+    ? contradictedIn(current.values, situation).map(({ key }) => key)
+    : [];
+  if (isInstalled && differing.length === 0) return;
+  throw new Stop(
+    isInstalled
+      ? `Helm has succeeded, but these values of the release differ from what the access file decides: ${differing.join(', ')}`
+      : `Helm has succeeded, but no longer shows the release ${release.name} as deployed in version ${version()}.`,
+    'Check that nobody else is changing the release or values.own.yaml, and run the same command again.',
+  );
 }
 
 async function remedy(
@@ -155,17 +177,4 @@ async function remedy(
       `rollback ${name} ${current.number} --wait${hasConflict ? ' --force-conflicts' : ''}`,
     ),
   ];
-}
-
-/** Runs the chart's test, which is the doctor with the controllers' own identity. */
-export async function runDoctor(
-  { helm, release, client, progress }: Installer,
-  namespace: string,
-): Promise<{ report: string[]; hasPassed: boolean }> {
-  progress('running the doctor');
-  const { output, failure } = await helm.run('test', release.name, '--logs');
-  // Some versions of Helm print no log after a failure, and the pod is deleted after a success.
-  const [, logged] = output.split(/^POD LOGS: .*\n/m);
-  const report = logged ?? (await doctorsLog(client, namespace, release.name));
-  return { report: report?.trim() ? linesOf(report) : [...(failure ?? [])], hasPassed: !failure };
 }

@@ -1,6 +1,7 @@
 /** What the release's pods say, which Helm's messages leave out. A failure to read it must not hide Helm's own. */
 import { text } from 'node:stream/consumers';
 import { shortened } from '../../shared/base/bounded.ts';
+import { type Clock, every } from '../../shared/base/clock.ts';
 import { fieldsIn, text as textIn } from '../../shared/base/json.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../../shared/kube/collections.ts';
@@ -21,17 +22,42 @@ function list<T>(
   ).catch(() => []);
 }
 
-function logOf(client: KubeClient, pod: Pod, query: Query = {}): Promise<string | undefined> {
-  const path = `/api/v1/namespaces/${pod.metadata?.namespace}/pods/${pod.metadata?.name}/log`;
-  const container = pod.spec?.containers?.[0]?.name ?? '';
+/** @throws KubeError */
+export function logOf(
+  client: KubeClient,
+  pod: Pod,
+  container: string,
+  query: Query = {},
+): Promise<string> {
   const request = {
     name: "read a pod's log",
-    path,
+    path: `/api/v1/namespaces/${pod.metadata?.namespace}/pods/${pod.metadata?.name}/log`,
     query: { container, ...query },
     accept: '*/*',
     deadlineMs: 10_000,
   };
-  return text(client.stream(request)).catch(() => undefined);
+  return text(client.stream(request));
+}
+
+const LOOK_EVERY_MS = 15_000;
+const REPEAT_AFTER_MS = 60_000;
+
+/** Until it is disposed of, this prints each new reason for the wait, and a line each minute. */
+export function reportWhileWaiting(
+  { clock, progress }: { readonly clock: Clock; readonly progress: (line: string) => void },
+  what: string,
+  reasons: () => Promise<readonly string[]>,
+): Disposable {
+  const waiting = new DisposableStack();
+  let last = { line: '', at: clock.now() };
+  const report = (found: readonly string[]) => {
+    const line = [`waiting for ${what}`, ...found].join('; ');
+    if (waiting.disposed || (line === last.line && clock.now() - last.at < REPEAT_AFTER_MS)) return;
+    progress(line);
+    last = { line, at: clock.now() };
+  };
+  waiting.use(every(clock, LOOK_EVERY_MS, () => void reasons().then(report)));
+  return waiting;
 }
 
 /** Why the first of our pods that isn't ready waits, or why there is no pod. */
@@ -53,23 +79,32 @@ export async function waitingFor(client: KubeClient, namespace: string): Promise
     });
     return events.slice(-1).map(({ message = '' }) => shortened(message, LONGEST));
   }
-  const waiting = pod.status?.containerStatuses?.[0]?.state?.waiting;
-  const unscheduled = pod.status?.conditions?.find(
-    ({ type, status }) => type === 'PodScheduled' && status === 'False',
-  );
   const hasRun = pod.status?.phase === 'Running';
-  const log = hasRun ? await logOf(client, pod, { tailLines: '100' }) : undefined;
+  const container = pod.spec?.containers?.[0]?.name ?? '';
+  const log = hasRun
+    ? await logOf(client, pod, container, { tailLines: '100' }).catch(() => '')
+    : '';
   const logged = log
-    ?.split('\n')
+    .split('\n')
     .map(fieldsIn)
     .findLast(({ level }) => level === 'warn' || level === 'error');
+  return [whyWaiting(pod, textIn(logged?.['msg']))];
+}
+
+/** @param logged the pod's own last warning */
+export function whyWaiting({ metadata, status = {} }: Pod, logged?: string): string {
+  const waiting = status.containerStatuses?.find(({ state }) => state?.waiting)?.state?.waiting;
+  const unscheduled = status.conditions?.find(
+    (one) => one.type === 'PodScheduled' && one.status === 'False',
+  );
   const why =
-    textIn(logged?.['msg']) ??
+    logged ??
     unscheduled?.message ??
+    status.message ??
     waiting?.message ??
     waiting?.reason ??
-    pod.status?.phase;
-  return [shortened(`the pod ${pod.metadata?.name} is not ready: ${why}`, LONGEST)];
+    status.phase;
+  return shortened(`the pod ${metadata?.name} is not ready: ${why}`, LONGEST);
 }
 
 /** Helm deletes the pods of the upgrade check, but their Events remain, also those of earlier attempts. */
@@ -90,14 +125,4 @@ export async function failedPulls(
   const cause =
     messages.findLast((message) => message.startsWith('Failed to pull')) ?? messages.at(-1);
   return cause === undefined ? [] : [cause];
-}
-
-export async function doctorsLog(
-  client: KubeClient,
-  namespace: string,
-  release: string,
-): Promise<string | undefined> {
-  const labelSelector = `app.kubernetes.io/name=kubernetes-vault-doctor,app.kubernetes.io/instance=${release}`;
-  const [pod] = await list<Pod>(client, namespace, 'pods', { labelSelector });
-  return pod && (await logOf(client, pod));
 }

@@ -11,6 +11,8 @@ export interface Release {
   readonly current: Revision | undefined;
   /** The controllers name this release, but Helm has no record of it. */
   readonly isLost: boolean;
+  /** The number of the last revision, whatever became of it. 0 for a first installation. */
+  readonly lastNumber: number;
 }
 
 /** The last revision that has worked, or else the last one. */
@@ -32,12 +34,14 @@ export function versionOf({ chart }: Pick<Revision, 'chart'>): string | undefine
 
 /**
  * @param known the release that owns the controllers
+ * @param unlock is tried on a pending revision, and returns whether that has worked
  * @returns the name of the chart instead, if the controllers are a part of another one
  * @throws Refusal
  */
 export async function readRelease(
   helm: Helm,
   known: string | undefined,
+  unlock?: (release: string, revision: number) => Promise<boolean>,
 ): Promise<Release | { readonly parent: string }> {
   const read = async (...args: string[]): Promise<string> => {
     const { output, failure } = await helm.run(...args);
@@ -51,7 +55,7 @@ export async function readRelease(
   const ofChart = listed.find(({ chart }) => versionOf({ chart: String(chart) }));
   const name = known ?? (ofChart ? String(ofChart['name']) : CHART);
   if (!listed.some((one) => one['name'] === name))
-    return { name, current: undefined, isLost: known !== undefined };
+    return { name, current: undefined, isLost: known !== undefined, lastNumber: 0 };
 
   const history = elements(await ask('history', name)).map(fields);
   const worked = history.findLast(({ status }) => status === 'deployed');
@@ -65,7 +69,11 @@ export async function readRelease(
       'Choose another namespace in the access file. Or pass --skip-helm, and install the chart under another name.',
     );
   }
-  refuseLocked(helm, name, String(history.at(-1)?.['status']), worked ?? history.at(-2));
+  const last = history.at(-1) ?? {};
+  const [lastNumber, status] = [Number(last['revision']), String(last['status'])];
+  const isLocked = status.startsWith('pending') && !(await unlock?.(name, lastNumber));
+  if (isLocked || status === 'uninstalling')
+    refuseLocked(helm, name, status, worked ?? history.at(-2) ?? last);
   const current = {
     number,
     hasWorked: worked !== undefined,
@@ -73,7 +81,7 @@ export async function readRelease(
     values: fields(await ask(...get('values'))),
     showValues: helm.advice(get('values').join(' ')),
   };
-  return { name, current, isLost: false };
+  return { name, current, isLost: false, lastNumber };
 }
 
 /** A parent chart often has the name of its dependency. Our chart has no dependencies. */
@@ -81,16 +89,16 @@ const OF_SUBCHART = /^# Source: [^/\n]+\/charts\//m;
 
 /**
  * Only the user can tell a Helm that was killed from one that is still running.
- * @param earlier the revision to return to. Even one that has failed may be serving pods, as after a timeout.
+ * @param earlier the revision to return to. Even one that has failed or is pending may be serving pods.
  */
-function refuseLocked(helm: Helm, name: string, status: string, earlier: Fields | undefined): void {
-  if (!status.startsWith('pending') && status !== 'uninstalling') return;
-  const canReturn = earlier && status !== 'uninstalling' && status !== 'pending-install';
+function refuseLocked(helm: Helm, name: string, status: string, earlier: Fields): never {
   throw new Refusal(
     `The Helm release ${name} is in the state ${status}. If another Helm command is still running, wait for it.`,
     'Otherwise, that command was killed. Unlock the release with this command, and then try again:',
     helm.advice(
-      canReturn ? `rollback ${name} ${String(earlier['revision'])}` : `uninstall ${name}`,
+      status === 'uninstalling'
+        ? `uninstall ${name}`
+        : `rollback ${name} ${String(earlier['revision'])}`,
     ),
   );
 }

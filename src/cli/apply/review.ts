@@ -1,10 +1,12 @@
 /** What an upgrade of the release would lose. Only the keys of values are ever shown, because a value may be a secret. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, isObject } from '../../shared/base/json.ts';
+import { DECIDED_VALUES, decisionOn } from '../common/configure/decided-values.ts';
 import type { Objection } from '../common/configure/refusal.ts';
 import type { Situation } from '../common/configure/situation.ts';
 import { valueAt } from '../common/configure/values-files.ts';
 import { type Release, type Revision, versionOf } from './release.ts';
+import type { Rendering } from './rendering.ts';
 
 type Key = readonly string[];
 
@@ -27,34 +29,30 @@ export function changedKeys(before: Fields, after: Fields): string[] {
   ];
 }
 
-/** The access file decides these alone, even by saying nothing. Changes of the connection have their own checks. */
-const OF_ACCESS_FILE =
-  /^(?:namespaceRoles\.(?:grants|folder|mount|policy|loginMount)|injection\.kvEngines|vault\.(?:addr|auth\.kubernetes\.mount))$/;
-/** The access file decides these if it has them. */
-const IF_GENERATED =
-  /^(?:global\.imageRegistry|vault\.(?:ca\.pem|tlsServerName)|config\.vault\.namespace)$/;
-
 /**
  * A value that no file in this directory explains was given with --set, or in another directory.
- * @param next the values that the upgrade would have
+ * @param next the values that the upgrade would have, and the chart's own
  */
 export function droppedValues(
-  { plan, files }: Situation,
+  situation: Situation,
   current: Revision,
-  next: Fields,
+  { values: next, defaults }: Pick<Rendering, 'values' | 'defaults'>,
 ): Objection[] {
+  const { files } = situation;
   const isOwn = (key: Key) => valueAt(files.own?.values, key) !== undefined;
+  const isDecided = (name: string) => {
+    const rule = DECIDED_VALUES.find(({ key }) => key === name)?.rule;
+    if (rule !== 'if-given') return rule !== undefined;
+    // The values of a first installation that has failed are in no file, and this run may be their correction.
+    return decisionOn(situation, name) !== undefined || (!current.hasWorked && !files.generated);
+  };
   const isExplained = (key: Key) => {
-    const name = key.join('.');
     const [had, will] = [valueAt(current.values, key), valueAt(next, key)];
     return (
-      OF_ACCESS_FILE.test(name) ||
-      // The CLI of 2.0.0 generates this value, which is the chart's default.
-      (name === 'upgradeCheck.enabled' && had === true) ||
-      (IF_GENERATED.test(name) && will !== undefined) ||
-      (name === 'namespaceRoles.namespaces' && plan.namespaces !== undefined) ||
+      isDecided(key.join('.')) ||
       (isOwn(key) && will !== undefined) ||
       isDeepStrictEqual(had, valueAt(files.generated?.values, key)) ||
+      (will === undefined && isDeepStrictEqual(had, valueAt(defaults, key))) ||
       (will !== undefined && isDeepStrictEqual(will, valueAt(files.legacy?.values, key)))
     );
   };

@@ -1,27 +1,28 @@
-/** Installs, upgrades or changes access: read, plan, refuse, ask, change. */
+/** Installs, upgrades or changes access: read, plan, refuse, ask, change, and try the result. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { version } from '../../shared/base/version.ts';
 import { currentContextName } from '../../shared/kube/api/kubeconfig.ts';
-import { withChoiceInCommand } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { ALL_OPTIONS, type SetupCommand, SetupError } from '../common/access/options/options.ts';
 import type { SetupPlan } from '../common/access/plan.ts';
 import { Questions } from '../common/caller/questions.ts';
-import { describeChanges } from '../common/configure/change.ts';
+import { describeChanges, type Step } from '../common/configure/change.ts';
 import { connectAsAdministrator } from '../common/configure/connect.ts';
 import { reportFailure } from '../common/configure/failure.ts';
 import { loadPlan, type PlanDeps } from '../common/configure/load-plan.ts';
 import { makeChanges } from '../common/configure/make-changes.ts';
-import { deployAdvice } from '../common/configure/next-steps.ts';
 import { type Planned, planChanges } from '../common/configure/plan-changes.ts';
 import { printable, Refusal, requireConsent } from '../common/configure/refusal.ts';
 import { commandLine, type RunFlags } from '../common/configure/situation.ts';
+import { changeWithHelm } from './change-with-helm.ts';
 import { Helm } from './helm.ts';
-import { type HelmFlags, installRelease, previewRelease, runDoctor } from './install.ts';
+import { type HelmFlags, previewRelease } from './install.ts';
+import { withCleanup } from './interruption.ts';
+import { RunLock } from './lock.ts';
 import { findManager, type Manager } from './manager.ts';
+import { type Outcome, withoutHelm } from './outcome.ts';
 import { type Release, readRelease } from './release.ts';
-import { lostValues } from './review.ts';
+import { unlockOwnRevision } from './unlock.ts';
 
 export interface ApplyCommand extends SetupCommand, RunFlags, HelmFlags {
   readonly yes?: boolean | undefined;
@@ -39,13 +40,17 @@ interface ApplyDeps extends PlanDeps {
 /** Returns the exit code. */
 export async function runApply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
   try {
-    return await apply(command, deps);
+    return await withCleanup((cleanup) => apply(command, deps, cleanup));
   } catch (error) {
     return reportFailure(error, deps.complain);
   }
 }
 
-async function apply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
+async function apply(
+  command: ApplyCommand,
+  deps: ApplyDeps,
+  cleanup: AsyncDisposableStack,
+): Promise<number> {
   const { variables, directory, clock, complain } = deps;
   const print = (lines: readonly string[]) => deps.print(printable(lines));
   const progress = (line: string) => complain(printable([`kubernetes-vault: ${line}`]));
@@ -57,18 +62,24 @@ async function apply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
 
   progress('reading the cluster and Vault');
   const client = deps.connect();
+  const lock = cleanup.use(new RunLock({ client, clock, progress }));
+  if (!command.dryRun) await lock.acquire();
   const { plan, installation } = await loadPlan(flags, options, { ...deps, connect: () => client });
-  await using administrator = await connectAsAdministrator(plan.vault, deps);
-  const { session, vaultCli } = administrator;
-  const run = { ...command, thisRun: commandLine('kubernetes-vault', deps.args), vaultCli };
-  const planned = await planChanges(session, plan, run, directory);
+  const { namespace } = plan;
+  const { session, vaultCli } = cleanup.use(await connectAsAdministrator(plan.vault, deps));
+  const helm = cleanup.use(new Helm(variables, directory, namespace));
+  const manager = await findManager(client, namespace, installation);
+  // Whoever holds the lock knows that the run of a pending revision is dead.
+  const unlock = async (release: string, number: number) =>
+    lock.isHeld && (await unlockOwnRevision(client, { namespace, release, number }));
+  const { release, managedBy } = await releaseToChange(helm, manager, command.skipHelm, unlock);
 
-  using helm = new Helm(variables, directory, plan.namespace);
-  const manager = await findManager(client, plan.namespace, installation);
-  const { release, managedBy } = await releaseToChange(helm, manager, command.skipHelm);
+  const thisRun = commandLine('kubernetes-vault', deps.args);
+  const run = { ...command, thisRun, vaultCli, triesConnection: release !== undefined };
+  const planned = await planChanges(session, plan, run, directory);
   const installer = release && { helm, release, flags: command, client, clock, progress };
   const preview = installer && (await previewRelease(installer, planned));
-  requireConsent([...(release ? lostValues(release) : []), ...(preview?.objections ?? [])], run);
+  requireConsent(preview?.objections ?? [], run);
 
   const changes = describeChanges(
     [...planned.steps, preview ? [preview] : []],
@@ -82,45 +93,49 @@ async function apply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
   if (run.dryRun) return 0;
   if (changes.length > 0 && !command.yes) {
     await confirm(deps);
+    await session.catchUp();
     requireUnchanged(planned, await planChanges(session, plan, run, directory));
     if (release && !isDeepStrictEqual({ release }, await releaseToChange(helm, manager)))
       throw new Refusal(RELEASE_CHANGED);
   }
 
-  if (planned.steps.length > 0) progress('configuring Vault and writing the values');
-  await makeChanges(planned.steps, {
-    session,
-    names: planned.situation.names,
-    directory,
-    progress,
-  });
-  print(planned.notes);
-  if (installer === undefined) {
-    print(handOver(planned, managedBy));
-    return 0;
+  const make = async (steps: readonly Step[]) => {
+    await lock.requireHeld();
+    await makeChanges(steps, { session, names: planned.situation.names, directory, progress });
+  };
+  let outcome: Outcome;
+  if (installer && preview) {
+    outcome = await changeWithHelm({
+      planned,
+      installer,
+      preview,
+      make,
+      lock,
+      cleanup,
+    });
+  } else {
+    await make(planned.steps);
+    outcome = withoutHelm(planned, managedBy);
   }
-  await installRelease(installer, planned);
-  const { report, hasPassed } = await runDoctor(installer, plan.namespace);
-  print([...report, ...(hasPassed ? success(plan) : [FAILED_DOCTOR])]);
-  return hasPassed ? 0 : 1;
+  print([...planned.notes, ...outcome.lines]);
+  return outcome.code;
 }
 
 const NOT_FOR_TERRAFORM =
   'the access file has "output: terraform", and apply would configure Vault by itself. Follow docs/how-to/terraform.md instead';
 const RELEASE_CHANGED =
   'The Helm release has changed while the question waited. Run the same command again.';
-const FAILED_DOCTOR =
-  'The changes were made, but the doctor has failed. Follow its advice, and run the same command again.';
 
 /** Returns no release if this run leaves Helm to someone else. */
 async function releaseToChange(
   helm: Helm,
   manager: Manager,
   skipsHelm = false,
+  unlock?: Parameters<typeof readRelease>[2],
 ): Promise<{ release?: Release; managedBy?: string }> {
   if (manager.kind === 'other') return { managedBy: manager.name };
   if (skipsHelm) return {};
-  const release = await readRelease(helm, manager.release);
+  const release = await readRelease(helm, manager.release, unlock);
   return 'parent' in release ? { managedBy: `The chart ${release.parent}` } : { release };
 }
 
@@ -131,13 +146,6 @@ function requireUnchanged(shown: Planned, now: Planned): void {
   throw new Refusal(
     'Vault or the values have changed while the question waited. Run the same command again.',
   );
-}
-
-function success({ cluster }: SetupPlan): string[] {
-  return [
-    `kubernetes-vault ${version()} is ready in the cluster ${cluster.name}.`,
-    ...deployAdvice(cluster, cluster.choice),
-  ];
 }
 
 /** The name may come from the access file, so only the context shows which cluster the run has reached. */
@@ -151,17 +159,4 @@ async function confirm({ stdin, complain }: ApplyDeps): Promise<void> {
   using questions = new Questions(stdin, complain);
   if (!(await questions.confirms('Make these changes?')))
     throw new Refusal('The changes were not confirmed. To confirm them in a script, add --yes.');
-}
-
-/** What remains to be done if this command doesn't run Helm. */
-function handOver(
-  { situation: { plan }, values }: Planned,
-  managedBy: string | undefined,
-): string[] {
-  const doctor = `kubernetes-vault doctor -n ${plan.namespace}`;
-  return [
-    `Vault is ready. ${managedBy ? `${managedBy} manages this installation, so Helm was not run.` : 'Helm was not run.'}`,
-    `Commit ${values.files.join(', ')} and the access file, and deploy those values with version ${version()} of the chart. Then check the result:`,
-    `  ${withChoiceInCommand(doctor, plan.cluster.choice ?? {})}`,
-  ];
 }

@@ -67,7 +67,7 @@ test('a run notices that Vault can no longer fetch the keys, and still makes its
   const printed = await administrator.setsUp({ ...plan, ...granting('secret/mail') }, '2>&1');
   assert.match(
     printed,
-    /later-grants.shop.*Vault is ready.*cannot fetch the cluster's signing keys/s,
+    /later-grants.shop.*Vault is configured.*cannot fetch the cluster's signing keys/s,
   );
 });
 

@@ -32,7 +32,7 @@ test('the script needs no program but a shell and the command line', async () =>
   const administrator = new Administrator(vault);
   await administrator.types('rm bin/vault; ln -s /bin/sh bin/sh');
   administrator.environment['PATH'] = administrator.folder.file('bin');
-  assert.match(await administrator.setsUp(planOf('bare')), /^Vault is ready/m);
+  assert.match(await administrator.setsUp(planOf('bare')), /^Vault is configured/m);
 });
 
 test('a script that was cut off never starts the work', async () => {
@@ -58,7 +58,7 @@ test('a script works if it was saved with Windows line ends, or comes through a 
   save(setupScript(planOf('crlf')));
   assert.match(await administrator.types('bash saved.sh --dry-run'), /^Would enable/);
   assert.match(await administrator.types('cat saved.sh | sh -s -- --dry-run'), /^Would enable/);
-  assert.match(await administrator.types('sh saved.sh'), /^Vault is ready/m);
+  assert.match(await administrator.types('sh saved.sh'), /^Vault is configured/m);
   save(removalScript(planOf('crlf')));
   assert.match(await administrator.types('sh saved.sh'), /^Vault has nothing left/m);
 });

@@ -39,7 +39,7 @@ for (const [kind, values] of Object.entries({
   test(`${kind} values.yaml is deleted`, async () => {
     const { left, printed } = await runBeside(values);
     assert.equal(left, undefined);
-    assert.match(printed, /--wait -f values.setup.yaml -f values.own.yaml\n$/);
+    assert.match(printed, /--wait -f values.setup.yaml -f values.own.yaml\n {2}helm test .*\n$/);
   });
 }
 

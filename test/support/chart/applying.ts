@@ -5,18 +5,22 @@ import type { OpenBao } from '../real/openbao.ts';
 import type { Plane } from '../real/plane.ts';
 import { findBinary } from '../real/process/binaries.ts';
 import { Administrator } from '../setup.ts';
+import { type Doctor, findings, withDoctors } from './doctors-kubelet.ts';
 import { CHART } from './helm.ts';
 
-/** Without a node, no pod becomes ready. So this Helm doesn't wait, and its test prints the file `doctor`. */
+/** Without a node, no pod becomes ready. So this Helm skips the chart's test, and doesn't wait, unless it runs the file `instead`. */
 const HELM = `#!/bin/bash
 echo "$1" >>helm.log
-if [ "$1" = test ]; then printf 'NOTES:\\nnoise\\nPOD LOGS: doctor\\n'; cat doctor; grep -q '^0 failed' doctor; exit; fi
-if [[ " $* " = *' --wait '* && -e instead ]]; then exec sh instead; fi
+[ "$1" = test ] && exit
+if [[ " $* " = *' --wait '* && -e instead ]]; then exec bash instead "$@"; fi
 for word; do [ "$word" = --wait ] || words+=("$word"); done
 GOGC=400 exec HELM "\${words[@]}"
 `;
 
 export class Applier extends Administrator {
+  doctor: Doctor = () => findings();
+  readonly #plane: Plane;
+
   constructor(vault: OpenBao, plane: Plane, access: string) {
     super(vault, 'vault', plane.laptop());
     const helm = HELM.replace('HELM', `'${findBinary('helm')}'`);
@@ -24,7 +28,12 @@ export class Applier extends Administrator {
     symlinkSync(findBinary('kubectl'), this.folder.file('bin/kubectl'));
     symlinkSync(join(CHART, '../..'), this.folder.file('deploy'));
     this.folder.write('access.yaml', access);
-    this.folder.write('doctor', '0 failed\n');
+    this.#plane = plane;
+  }
+
+  override types(commands: string): Promise<string> {
+    const work = super.types(commands);
+    return commands.includes(' apply ') ? withDoctors(this.#plane, this.doctor, work) : work;
   }
 
   /**

@@ -3,7 +3,7 @@ import { text } from '../../../shared/base/json.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
-import type { ConfigMap, Deployment } from '../../../shared/wire/kubernetes.ts';
+import type { ConfigMap, Deployment, PodSpec } from '../../../shared/wire/kubernetes.ts';
 import { CONTROLLERS_ACCOUNT, type Installed } from '../access/plan.ts';
 import { parseValues, valueAt } from './values-files.ts';
 
@@ -67,8 +67,7 @@ async function readSettings(
   onError: OnError,
 ): Promise<Installation | undefined> {
   const namespace = deployment.metadata?.namespace ?? '';
-  const volumes = deployment.spec?.template.spec?.volumes ?? [];
-  const name = volumes.find((volume) => volume.name === 'config')?.configMap?.name;
+  const name = configMapNameOf(deployment.spec?.template.spec);
   if (name === undefined) return undefined;
   const request = {
     name: `get the ConfigMap ${name}`,
@@ -85,6 +84,11 @@ async function readSettings(
     deployment,
     settings: { namespace, cluster, ...(isKnown && { address, vaultNamespace }) },
   };
+}
+
+/** The ConfigMap with the configuration of a controller or of the doctor. */
+export function configMapNameOf({ volumes = [] }: PodSpec = {}): string | undefined {
+  return volumes.find((volume) => volume.name === 'config')?.configMap?.name;
 }
 
 export function ignoreUnreadable(error: unknown): undefined {

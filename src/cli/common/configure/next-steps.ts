@@ -39,11 +39,22 @@ export function deployAdvice(
   ];
 }
 
+/** What only running controllers can show, by the doctor's check that tries it. */
+export const PROOFS = {
+  'namespace-roles.rights': 'that the controllers can create a role and a credential',
+  'namespace-roles.authentication': "that Vault can verify the cluster's tokens",
+};
+
+export const NOT_TRIED = `Not tried yet: ${Object.values(PROOFS).join(', and ')}.`;
+
 /** The end of a run that leaves Helm to the user. */
 export function helmAdvice({ cluster, namespace }: SetupPlan, files: readonly string[]): string[] {
   const values = files.map((file) => `-f ${file}`).join(' ');
+  const where = `-n ${namespace}${choiceFlags(cluster.choice ?? {}, '--kube-context')}`;
   return [
-    'Vault is ready. Install or upgrade the chart with:',
+    `Vault is configured. ${NOT_TRIED}`,
+    'Install or upgrade the chart, and then try that with its test:',
     `  helm upgrade --install kubernetes-vault deploy/helm/kubernetes-vault -n ${namespace} --create-namespace --wait ${values}${choiceFlags(cluster.choice ?? {}, '--kube-context')}`,
+    `  helm test kubernetes-vault --logs ${where}`,
   ];
 }

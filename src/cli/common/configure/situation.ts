@@ -18,6 +18,8 @@ export interface Run extends RunFlags {
   readonly thisRun: string;
   /** How the user's shell calls the same Vault, such as `vault`. */
   readonly vaultCli: string;
+  /** The run tries a new connection from a pod, which knows better than this machine. */
+  readonly triesConnection?: boolean;
 }
 
 /** Everything that the changes are planned from. */

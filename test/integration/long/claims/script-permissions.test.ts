@@ -40,7 +40,7 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
   const granted = { ...plan, grants: [...granting('secret/shared/mail').grants, pki] };
   assert.match(
     await administrator.setsUp(granted),
-    /^Will write values.setup.yaml.*helm upgrade --install .* --wait -f values.setup.yaml -f values.own.yaml\n$/ms,
+    /^Will write values.setup.yaml.*helm upgrade --install .* --wait -f values.setup.yaml -f values.own.yaml\n {2}helm test .*\n$/ms,
   );
   assert.deepEqual(administrator.values().namespaceRoles.grants, granted.grants);
   assert.deepEqual(await read('auth/small-pods/role/shop/role-id'), roleId);

@@ -504,7 +504,7 @@ spec:
           regex: instance
 ---
 # Source: kubernetes-vault/templates/tests/doctor.yaml
-# For `helm test`: checks everything that pods need to get their credentials, and changes nothing.
+# For `helm test` and `kubernetes-vault apply`: checks everything that pods need to get their credentials.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -527,7 +527,7 @@ spec:
                 path: ca.crt
 ---
 # Source: kubernetes-vault/templates/tests/doctor.yaml
-# For `helm test`: checks everything that pods need to get their credentials, and changes nothing.
+# For `helm test` and `kubernetes-vault apply`: checks everything that pods need to get their credentials.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,6 +1,6 @@
 {{- include "kubernetes-vault.fillValues" . -}}
 {{- if include "kubernetes-vault.hasControllers" . -}}
-# For `helm test`: checks everything that pods need to get their credentials, and changes nothing.
+# For `helm test` and `kubernetes-vault apply`: checks everything that pods need to get their credentials.
 apiVersion: v1
 kind: Pod
 metadata:
