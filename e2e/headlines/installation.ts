@@ -157,15 +157,11 @@ export class Installation implements AsyncDisposable {
   }
 }
 
-/** The commands that follow those of make in the README of that checkout, for use in another folder. */
+/** The commands that follow those of make in the README of that checkout. */
 export function installCommandsOf(checkout: string): string {
   const readme = readFileSync(join(checkout, 'README.md'), 'utf8');
   const [, commands = ''] = blocksIn(sectionOf(readme, 'Install'), 'sh');
-  // The shell would go on after a failure before &&.
-  return commands
-    .replace(/^make .*\n/gm, '')
-    .replace(' && ', '\n')
-    .replace('deploy/', `${checkout}/$&`);
+  return commands.replace(/^make .*\n/gm, '');
 }
 
 /** The chart that the manifests for Flux and Argo CD name, as arguments for Helm. */

@@ -5,13 +5,14 @@ import { before, test } from 'node:test';
 import { version } from '../../src/shared/base/version.ts';
 import { commandsIn } from '../../test/support/docs/markdown.ts';
 import { FORMER_VERSION } from '../../test/support/former/former-dist.ts';
+import { createTestCa } from '../../test/support/real/test-ca.ts';
 import { CONTROLLERS, leader, readyControllers } from '../support/controllers.ts';
 import { diagnosed } from '../support/diagnostics.ts';
 import { eventually } from '../support/eventually.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { podsOf, readyPods } from '../support/pods.ts';
 import { type Passage, passage } from '../support/reader.ts';
-import { environmentOf, guide } from '../support/shop.ts';
+import { APPLY, environmentOf, guide } from '../support/shop.ts';
 import { TeamApp } from '../support/team-app.ts';
 import { INSTALL_COMMANDS } from './installation.ts';
 import type { Team } from './team.ts';
@@ -52,7 +53,7 @@ export function upgrade(team: Team): void {
     const printed = await whileNewPodsAreServed(team, applying);
     t.diagnostic(pushed + printed);
     assert.ok(printed.includes(`from ${FORMER_VERSION} to ${version()}`), printed);
-    assert.match(printed, /\D0 failed/);
+    assert.match(printed, /\D0 failed.*\n.* is ready in the cluster/);
     assert.equal(await runningVersion(), version());
     const pulls = await kubectl('events', '-n', CONTROLLERS);
     for (const image of ['controller', 'init'])
@@ -79,6 +80,17 @@ export function upgrade(team: Team): void {
     assert.equal(await secret(), former);
     await rolling.serves('second');
     await rolling.isRecorded();
+  });
+
+  test('a wrong CA is refused, and a pod that is evicted meanwhile returns', async () => {
+    const { admin } = installation;
+    admin.writes('wrong.crt', (await createTestCa('wrong')).caPem);
+    const [printed] = await Promise.all([
+      admin.typed(`! ${APPLY} --pod-vault-cacert wrong.crt 2>&1`),
+      rolling.evict(),
+    ]);
+    assert.match(printed, /vault\.certificate.*Nothing was changed/s);
+    await rolling.serves('second');
   });
 }
 

@@ -49,9 +49,9 @@ describe('the installation by apply', { skip: !isOwnCluster() && 'runs Vault on 
 
   test('after one command, an app in a new namespace gets its variable with one annotation', async () => {
     const printed = await installBySetup(reader);
-    assert.match(printed, /\D0 failed/);
+    assert.match(printed, /\D0 failed.*\n.* is ready in the cluster/);
     assert.match(
-      printed,
+      await reader.typed('kubernetes-vault doctor'),
       quoting(
         'src/cli/doctor/vault/namespace-roles.ts',
         /✓ namespace-roles\.keys +/,

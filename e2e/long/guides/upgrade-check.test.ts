@@ -105,7 +105,7 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
     await tagImages(NEW_PATH, version());
     await vault.seal();
     // A new controller isn't ready without Vault.
-    await reader.typed(UPGRADE.replace(' --wait', ''));
+    await reader.typed(UPGRADE.replace('--wait', `--set global.imageRegistry=${NEW_PATH}`));
     assert.deepEqual(await imagesInUse(), [CONTROLLER, INIT]);
     await vault.unseal();
     await reader.typed(`kubectl -n ${CONTROLLERS} rollout status deployment/kubernetes-vault`);
@@ -118,10 +118,10 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
   });
 
   test('if the new controllers are not ready, the message has their reason and the way back', async (t) => {
-    reader.writes('values.own.yaml', 'replicas: 1\nvault: { addr: "https://127.0.0.1:1" }\n');
+    reader.writes('values.own.yaml', 'replicas: 1\nnodeSelector: { pool: missing }\n');
     const printed = await failedApply('--timeout=40s');
     t.diagnostic(printed);
-    assert.match(printed, /is not ready: the controller .*127\.0\.0\.1:1\b/);
+    assert.match(printed, /is not ready: .*didn't match Pod's node affinity/);
     await reader.typed(commandIn(printed, 'rollback'));
     assert.deepEqual(await imagesInUse(), installed);
     await readyControllers(1);
