@@ -144,9 +144,12 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
   const [cluster, vault] = await Promise.all([examineCluster(deps), examineVault(deps)]);
   const pods = isKubeError(cluster.pods) ? undefined : cluster.pods;
   const named = command.roles.map(parseRoleName).filter((role) => role !== undefined);
-  const roles = [...new Set([...named, ...(pods?.waiting.roles() ?? [])])].map((role) =>
-    examineAppRole(vault.client, settings.vault.appRoleMount, role),
-  );
+  const roles = [...new Set([...named, ...(pods?.waiting.roles() ?? [])])].map(async (role) => {
+    const finding = await examineAppRole(vault.client, settings.vault.appRoleMount, role);
+    // A pod can name any role. The pod's own finding says whether that is its error or the platform's.
+    const isOfPod = finding.result === 'failed' && !named.includes(role);
+    return isOfPod ? { ...finding, result: 'warning' as const } : finding;
+  });
   return [
     ...cluster.findings,
     ...vault.findings,

@@ -52,7 +52,7 @@ const OVERDUE = { severity: 'problem', owner: 'platform', isOverdue: true } as c
 
 /** Why the controllers can't make a token last as long as its pod. */
 export const TOKEN_RISKS = {
-  'no-accessor': row<void>(OVERDUE, () => ({
+  'no-accessor': row<void>({ ...OVERDUE, owner: 'app' }, () => ({
     message:
       "the controllers cannot renew the pod's token, because the init container has not reported its accessor",
     remedy: forPlatform`update that container's image and remove its terminationMessagePath, or set the annotation ${ANNOTATION.keepAlive} to "false"`,

@@ -135,25 +135,30 @@ export const DELAYS = {
         },
   ),
   // The init container keeps running as a sidecar would, but the pod's status does not show a started sidecar.
-  'keeps-running': stuck('platform', ({ isNativeSidecar }: { isNativeSidecar: boolean }) =>
-    isNativeSidecar
-      ? {
-          message:
-            'the sidecar has its credential, but the kubelet has not yet reported that its startup probe has passed',
-          remedy: forPlatform`wait if the node is busy; if the pod stays in Init, read its Unhealthy Event, and with Istio, set injection.mesh=istio in the chart (docs/how-to/network-policies.md#run-in-a-service-mesh)`,
-        }
-      : {
-          message:
-            'the init container has its credential and keeps running, but the app has not started',
-          remedy: NATIVE_SIDECAR_REMEDY,
-        },
+  'keeps-running': stuck<{ isNativeSidecar: boolean }>(
+    ({ isNativeSidecar }) => (isNativeSidecar ? 'platform' : 'app'),
+    ({ isNativeSidecar }) =>
+      isNativeSidecar
+        ? {
+            message:
+              'the sidecar has its credential, but the kubelet has not yet reported that its startup probe has passed',
+            remedy: forPlatform`wait if the node is busy; if the pod stays in Init, read its Unhealthy Event, and with Istio, set injection.mesh=istio in the chart (docs/how-to/network-policies.md#run-in-a-service-mesh)`,
+          }
+        : {
+            message:
+              'the init container has its credential and keeps running, but the app has not started',
+            remedy: NATIVE_SIDECAR_REMEDY,
+          },
   ),
-  // A pod that logs in by itself need not be reachable.
-  silent: stuck('platform', (_: unknown, { pod }) => ({
-    message:
-      'the pod is waiting for Vault or for a secret, and the controllers cannot reach it to ask which',
-    remedy: forApp`read its log with ${runnable(`kubectl logs -n ${pod?.namespace} ${pod?.name} -c kubernetes-vault`)}`,
-  })),
+  // A pod that logs in by itself need not be reachable. While Vault works, it most likely waits for a missing secret.
+  silent: stuck<unknown>(
+    (_, { isVaultAway }) => (isVaultAway ? 'platform' : 'app'),
+    (_, { pod }) => ({
+      message:
+        'the pod is waiting for Vault or for a secret, and the controllers cannot reach it to ask which',
+      remedy: forApp`read its log with ${runnable(`kubectl logs -n ${pod?.namespace} ${pod?.name} -c kubernetes-vault`)}`,
+    }),
+  ),
   interception: stuck('platform', ({ certainty }: { certainty: Certainty }) => ({
     message: INTERCEPTIONS[certainty],
     remedy: forPlatform`find the credential's accessor in the leader's log, and search Vault's audit log for its hash (docs/how-to/leaked-secret.md#investigate-an-interception)`,

@@ -69,8 +69,9 @@ export const REFUSALS = {
       forPlatform`put the annotations into the workload's pod template, by hand or with that webhook`,
     ]),
   ),
+  // Any team can install a chart with the injector's annotations in a cluster that has no injector.
   'agent-not-injected': stuck(
-    'platform',
+    'app',
     refusal(() => [
       'the pod asks the Vault Agent Injector for secrets, but neither the injector nor kubernetes-vault has added a container to fetch them',
       forPlatform`check that the injector runs and that the pod template does not have agent-inject-status: injected, or move the app to kubernetes-vault (docs/how-to/from-agent-injector.md); then replace the pod`,
@@ -158,11 +159,12 @@ export const REFUSALS = {
       forPlatform`set namespaceRoles.enabled in the chart, or replace the pod with one that specifies an AppRole and its role_id`,
     ]),
   ),
+  // The list may leave the namespace out on purpose, and any team can annotate a pod there.
   'namespace-not-allowed': stuck(
-    'platform',
+    'app',
     refusal((value, { setup }) => [
       `the namespace "${value}" gets no role of its own`,
-      forVaultAdmin`add it to namespaces in access.yaml (without that list, to namespaceRoles.namespaces), and have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`,
+      forVaultAdmin`if it should have one, add it to namespaces in access.yaml (without that list, to namespaceRoles.namespaces), and have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`,
     ]),
   ),
   'namespace-of-controllers': stuck(
