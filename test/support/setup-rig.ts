@@ -15,7 +15,8 @@ import { NAMESPACE_ROLE, tokenIssuer } from './vault/service-accounts.ts';
 type Answer = { data: Record<string, unknown>; auth: { client_token: string } };
 
 /** The last one is the login with an empty token, which shows whether Vault can fetch the cluster's keys. */
-const ONLY_ASKING = /^sys\/(?:capabilities-self|wrapping\/(?:lookup|unwrap))$|-accounts\/login$/;
+const ONLY_ASKING =
+  /^sys\/(?:capabilities-self|leases\/lookup|wrapping\/(?:lookup|unwrap))$|-accounts\/login$/;
 
 export const WITH_FILE = { filename: 'access.yaml' };
 

@@ -218,12 +218,12 @@ test('a grant adopts the controllers’ role, and is taken away without it; the 
   await administrator.types(fromGuide('Remove everything', 'sh', 'life'));
   await assert.rejects(
     administrator.removes(planOf('life')),
-    quoting('src/cli/setup/removal.ts', 'pods still have tokens'),
+    quoting('src/cli/setup/in-use.ts', 'pods still have tokens'),
   );
   await pod.renew();
   await administrator.types('vault lease revoke -prefix -sync auth/life-pods/login');
   assert.match(
-    await administrator.removes(planOf('life')),
+    await administrator.removes(planOf('life', { uninstalledAt: Date.now() })),
     quoting('src/cli/setup/removal.ts', /Will /, 'delete the entities'),
   );
   await tofu.apply('', rights);
@@ -314,7 +314,7 @@ test('the imports stop at whatever would cut pods off, or leave a grant behind',
   const before = await stateOf(vault, 'unfit');
   using tofu = await Tofu.initialized(vault);
   const output = await tofu
-    .apply(setupTerraform({ ...plan, folder: 'other' }, { imports: true }))
+    .apply(setupTerraform({ ...plan, folder: 'other' }, { imports: true, asGiven: ['folder'] }))
     .catch(String);
   assert.match(
     output,
@@ -352,7 +352,7 @@ test('a layout is refused while an unlisted namespace has a role', async () => {
   for (const role of ['shop', 'shop.ledger', 'shop-eu', 'team-a', 'prod', TRIAL_ROLE])
     await createRole('moved', role);
   const [pod, before] = [await podOf('moved', 'shop'), await stateOf(vault, 'moved')];
-  const file = setupTerraform(planOf('moved', ACCESS));
+  const file = setupTerraform(planOf('moved', ACCESS), { asGiven: ['folder'] });
   await assert.rejects(
     tofu.apply(file),
     quoting('src/cli/setup/terraform/checks.ts', 'of the new layout', /: prod, shop-eu\. /),
@@ -368,7 +368,7 @@ test('a layout is refused while an unlisted namespace has a role', async () => {
 test('the layout of a mount without roles changes as the file’s comment says', async () => {
   using tofu = await Tofu.initialized(vault);
   await tofu.apply(setupTerraform(planOf('empty')));
-  const file = setupTerraform(planOf('empty', ACCESS));
+  const file = setupTerraform(planOf('empty', ACCESS), { asGiven: ['folder'] });
   await assert.rejects(tofu.apply(file), /no secrets found/);
   await new Administrator(vault).types(String(/(?<=check with: )vault auth tune .*/.exec(file)));
   const ofAnother = { ...planOf('empty').cluster, id: 'another-uid' };
@@ -511,7 +511,10 @@ module "inner" {
   depends_on = [terraform_data.first]
 }`;
   const print = (folder: string) =>
-    tofu.folder.write('inner/main.tf', setupTerraform(planOf('inner', { ...ACCESS, folder })));
+    tofu.folder.write(
+      'inner/main.tf',
+      setupTerraform(planOf('inner', { ...ACCESS, folder }), { asGiven: ['folder'] }),
+    );
   mkdirSync(tofu.folder.file('inner'));
   print('apps');
   tofu.use(root(1));

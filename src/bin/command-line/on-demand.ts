@@ -110,7 +110,7 @@ export async function runSubcommand(
     case 'cleanup':
       return await runCleanup(command.options, { ...deps, stdin: process.stdin });
     case 'setup':
-      return await runSetup(command.options, deps);
+      return await runSetup(command.options, { ...deps, directory: process.cwd() });
     case 'apply':
       return await runApply(command.options, { ...deps, ...shell() });
     case 'script':

@@ -35,7 +35,7 @@ export function addSetup(program: Command, choose: (options: SetupFlags) => void
     .addHelpText('after', NOTES)
     .action(choose);
   for (const option of ALL_OPTIONS) if (option.flag) setup.addOption(flagOf(option));
-  setup.addOption(asGivenFlag('with --output terraform, accept another vault or name'));
+  setup.addOption(asGivenFlag('with --output terraform, accept another vault, name or folder'));
 }
 
 /** The commands that the scripts of `setup` call. Their help is that of the scripts. */
@@ -50,6 +50,7 @@ export function addScripts(program: Command, choose: (options: ScriptCommand) =>
   withRunFlags(script(SCRIPT_COMMANDS.setup, 'setup.sh', false));
   script(SCRIPT_COMMANDS.remove, 'remove.sh', true)
     .option('--dry-run', 'only show what would be removed')
+    .addOption(asGivenFlag('with the value vault: the installed controllers use another Vault'))
     .option(
       '--cluster-is-gone',
       'remove the mounts even if they are for another cluster of that name',

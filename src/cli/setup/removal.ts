@@ -16,12 +16,14 @@ import {
   refuseTerraform,
   requirePermissions,
 } from '../common/configure/vault-state.ts';
+import { findUse, tokensOf } from './in-use.ts';
 
 export interface Removal {
   readonly steps: readonly Step[];
   /** Advice on the policies that stay, because they may be someone else's. */
   readonly leftovers: readonly string[];
-  /** Set while pods have tokens. A dry run shows its list first. */
+  readonly warnings: readonly string[];
+  /** Set while the mounts are in use. A dry run shows its list first. */
   readonly refusal: Refusal | undefined;
 }
 
@@ -34,8 +36,7 @@ export async function planRemoval(
   const isDryRun = run.dryRun ?? false;
   const names = namesInVault(plan.cluster.name);
   const logins = setupRoles(plan).flatMap(({ kind, path }) => (kind === 'login' ? path : []));
-  const leases = `sys/leases/lookup/auth/${names.pods}/login`;
-  await requirePermissions(session, isDryRun, permissionsFor(names, logins, leases));
+  await requirePermissions(session, isDryRun, permissionsFor(names, logins));
   const all = await readAuthMounts(session);
   refuseTerraform(
     all,
@@ -93,23 +94,19 @@ export async function planRemoval(
     "These policies are kept, because they don't have the comment that marks the policies of kubernetes-vault. Unless they are someone else's, run:",
     ...unmarked.map(([name]) => `  ${run.vaultCli} policy delete ${name}`),
   ];
-  const tokens = (await session.list(leases)).keys.length;
-  return {
-    steps,
-    leftovers: unmarked.length > 0 ? leftovers : [],
-    refusal: tokens > 0 ? tokensRemain(names.pods, tokens, run) : undefined,
-  };
+  const use =
+    mounts.length > 0 ? await findUse(session, plan, run) : { warnings: [], refusal: undefined };
+  return { steps, leftovers: unmarked.length > 0 ? leftovers : [], ...use };
 }
 
 function permissionsFor(
   names: ReturnType<typeof namesInVault>,
   logins: readonly string[],
-  leases: string,
 ): Permission[] {
   return [
     ['sys/auth', 'read'],
     ['sys/policies/acl/', 'list'],
-    [`${leases}/`, 'list', 'sudo'],
+    [`${tokensOf(names.pods)}/`, 'list', 'sudo'],
     [`sys/auth/${names.accounts}`, 'delete', 'sudo'],
     [`sys/auth/${names.pods}`, 'delete', 'sudo'],
     ...logins.map((path): Permission => [path, 'delete']),
@@ -145,14 +142,4 @@ async function entitySteps(session: AdminSession, accessors: readonly string[]):
     ];
   });
   return [...deletions, aliases];
-}
-
-function tokensRemain(pods: string, count: number, { vaultCli }: Run): Refusal {
-  return new Refusal(
-    `Some pods still have tokens of auth/${pods}: ${count}.`,
-    'Removing the mount would end them, together with their database users and other leases. Stop those pods first.',
-    'Vault revokes a token even if it fails to drop its users (docs/how-to/leaked-secret.md#if-a-revocation-fails).',
-    'The token of a pod that is gone expires within a day. To end all of them now:',
-    `  ${vaultCli} lease revoke -prefix -sync auth/${pods}/login`,
-  );
 }

@@ -45,7 +45,8 @@ export async function runScript(command: ScriptCommand, deps: ScriptDeps): Promi
     const verb = run.dryRun ? 'Would' : 'Will';
 
     if (command.removes) {
-      const { steps, leftovers, refusal } = await planRemoval(session, plan, run);
+      const { steps, leftovers, warnings, refusal } = await planRemoval(session, plan, run);
+      complain(printable(warnings));
       if (refusal && !run.dryRun) throw refusal;
       print(describeChanges(steps, verb));
       if (!run.dryRun) await makeChanges(steps, target);

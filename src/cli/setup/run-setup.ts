@@ -1,16 +1,24 @@
 /** Looks at the cluster and at Vault's address, and prints a script or a Terraform file. Changes nothing. */
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { type SetupCommand, SetupError } from '../common/access/options/options.ts';
-import { installationObjections } from '../common/configure/destination.ts';
+import { installationObjections, isInstalled } from '../common/configure/destination.ts';
 import { reportFailure } from '../common/configure/failure.ts';
 import { loadPlan, type PlanDeps } from '../common/configure/load-plan.ts';
-import { type AsGiven, requireConsent } from '../common/configure/refusal.ts';
+import {
+  formerReleaseNotes,
+  refuseSharedNamespaces,
+  sharedNamespaceWarnings,
+} from '../common/configure/other-installations.ts';
+import { type AsGiven, printable, requireConsent } from '../common/configure/refusal.ts';
+import { readValuesFiles } from '../common/configure/values-files.ts';
 import { removalScript, setupScript } from './script.ts';
 import { setupTerraform } from './terraform/terraform.ts';
 
 export type SetupFlags = SetupCommand & { readonly asGiven?: AsGiven | undefined };
 
 interface SetupDeps extends PlanDeps {
+  /** Where the values files are. */
+  readonly directory: string;
   readonly print: (text: string) => void;
 }
 
@@ -24,14 +32,27 @@ export async function runSetup(
     const isTerraform = options.output === 'terraform';
     if (asGiven && !isTerraform)
       throw new SetupError('--as-given needs --output terraform. Otherwise, pass it to the script');
-    if (asGiven === true) throw new SetupError('write --as-given=vault or --as-given=name');
+    if (asGiven === true)
+      throw new SetupError('write --as-given=vault, --as-given=name or --as-given=folder');
     const { plan } = await loadPlan(flags, options, deps);
+    if (options.remove) {
+      deps.print(removalScript(plan));
+      return 0;
+    }
+    // Neither the script nor Terraform can see the cluster.
+    const files = readValuesFiles(deps.directory);
+    refuseSharedNamespaces(plan, files);
     if (isTerraform) {
-      // Terraform can't see the cluster, so it can't refuse this by itself.
       requireConsent(installationObjections(plan), { asGiven, thisRun: 'the same command with' });
-      const isInstalled = plan.installed?.cluster === plan.cluster.name;
-      deps.print(setupTerraform(plan, { imports: options.import, isInstalled, asGiven }));
-    } else deps.print(options.remove ? removalScript(plan) : setupScript(plan));
+      const imports = options.import;
+      deps.print(setupTerraform(plan, { imports, isInstalled: isInstalled(plan), asGiven }));
+      deps.complain(
+        printable([...sharedNamespaceWarnings(plan, files), ...formerReleaseNotes(plan)]),
+      );
+    } else {
+      // The script may run when an installation that it has not seen already works.
+      deps.print(setupScript({ ...plan, hasNeverWorked: plan.installed && plan.hasNeverWorked }));
+    }
     return 0;
   } catch (error) {
     return reportFailure(error, deps.complain);

@@ -32,6 +32,17 @@ test('another Vault is noticed by the last values, by the installation, or by it
   await changesNothing(() => administrator.setsUp(moved));
 });
 
+test('an address that has never worked is corrected without a flag, but only in the Vault that was set up', async () => {
+  const administrator = new Administrator(vault);
+  await administrator.setsUp(planOf('typo'));
+  const corrected = (name: string, hasNeverWorked: boolean) =>
+    administrator.setsUp(planOf(name, { vault: ELSEWHERE, ...installedAs(name), hasNeverWorked }));
+  assert.deepEqual(flagsIn(await refusal(() => corrected('typo', false))), ['vault']);
+  assert.deepEqual(flagsIn(await refusal(() => corrected('absent', true))), ['vault']);
+  await corrected('typo', true);
+  assert.equal(administrator.values().vault.addr, ELSEWHERE.addressForPods);
+});
+
 test('a second name for a cluster is noticed by the installation, or by the cluster’s UID', async () => {
   await new Administrator(vault).setsUp(planOf('first'));
   const administrator = new Administrator(vault);

@@ -190,6 +190,7 @@ test('setup', async (t) => {
         {
           // Without TLS, `setup` does not try the address.
           variables: { VAULT_ADDR: 'http://vault.invalid:8200' },
+          directory: import.meta.dirname,
           readFile: () => stringify(input),
           connect: () => answeringWithoutLists(...cluster),
           clock: systemClock,

@@ -29,6 +29,9 @@ export const EARLIER_MARK = '# An earlier folder';
 /** For `sed -E`: from such a comment to the brace that ends its rule, which `vault policy fmt` puts on a later line. */
 export const EARLIER_RULES = `/^${EARLIER_MARK}/,/(^|[] ])}/`;
 
+/** Begins the comment above the two rules that deny a namespace of the controllers its role_ids. */
+export const NO_ROLE_ID_MARK = "# The controllers' namespace gets none";
+
 /** Begins the comment in the controllers' policy that has the command with which Vault was set up. */
 export const COMMAND_MARK = '# Set up with: ';
 

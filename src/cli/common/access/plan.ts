@@ -52,6 +52,14 @@ export interface SetupPlan extends Omit<SetupOptions, Replaced> {
   };
   readonly invocation?: Invocation;
   readonly installed?: Installed | undefined;
+  /** The cluster has no controllers, or only this plan's, and those have never become ready. So no pod depends on their Vault. */
+  readonly hasNeverWorked?: boolean | undefined;
+  /** One for each installation in the cluster. They are left out unless one is in another namespace. */
+  readonly admissionPolicies?: readonly InstalledPolicy[] | undefined;
+  /** The namespaces from which the controllers move or have moved, while their release is still there. */
+  readonly formerNamespaces?: readonly string[] | undefined;
+  /** For a removal: when the cluster was seen to have no controllers for these mounts, in milliseconds since the Unix epoch. */
+  readonly uninstalledAt?: number | undefined;
 }
 
 /** What the controllers that the cluster already runs are configured with, as far as that is known. */
@@ -63,6 +71,20 @@ export interface Installed {
   readonly address?: string | undefined;
   readonly vaultNamespace?: string | undefined;
 }
+
+/** An installation, as the admission policy that adds its init container shows it. */
+export interface InstalledPolicy extends Installed {
+  readonly name: string;
+  /** The Helm release, if Helm has created the policy. */
+  readonly release?: string | undefined;
+  /** The CEL expression that says whether the policy applies in `request.namespace`. */
+  readonly watched: string;
+  /** The names of the policies that limit its controllers, which Helm keeps at an uninstall. */
+  readonly guards: readonly string[];
+}
+
+export const SEPARATE_INSTALLATIONS_GUIDE =
+  'docs/how-to/access.md#serve-some-namespaces-from-another-vault';
 
 /** The controllers' service account, whatever the release is called. */
 export const CONTROLLERS_ACCOUNT = 'kubernetes-vault';

@@ -8,7 +8,7 @@ import {
 } from '../../../shared/wire/namespace-folder.ts';
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
-import { COMMAND_MARK, connectionVariables, VARIABLES_MARK } from './marks.ts';
+import { COMMAND_MARK, connectionVariables, NO_ROLE_ID_MARK, VARIABLES_MARK } from './marks.ts';
 import type { Grant } from './options/types.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { creationLimits } from './role-creation.ts';
@@ -30,6 +30,7 @@ export type PolicyPlan = Pick<
   | 'kv'
   | 'folder'
   | 'namespace'
+  | 'formerNamespaces'
   | 'namespaces'
   | 'engines'
   | 'grants'
@@ -55,14 +56,21 @@ export function setupPolicies(plan: PolicyPlan, known: KnownToVault): Record<str
     [ownRoleId]: `# A service account token gets the role_ids of its namespace (shop, shop.ledger), and nothing else.
 path "auth/${pods}/role/${namespace}/role-id" { capabilities = ["read"] }
 path "auth/${pods}/role/${namespace}.*" { capabilities = ["read"] }
-# The controllers' namespace gets none, or they would hold both keys.
-path "auth/${pods}/role/${plan.namespace}/role-id" { capabilities = ["deny"] }
-path "auth/${pods}/role/${plan.namespace}.*" { capabilities = ["deny"] }`,
+${[plan.namespace, ...(plan.formerNamespaces ?? [])].flatMap((name) => noRoleIds(pods, name)).join('\n')}`,
     [ownFolder]: `# A pod reads the folder that is named like its role.
 ${[...folderRules, ...databaseRules(plan, known)].join('\n')}`,
     [controllers]: controllersPolicy(plan, known),
     ...Object.fromEntries(grantPolicies),
   };
+}
+
+/** Controllers that have moved keep their token for as long as they run, so their former namespace gets these rules too. */
+export function noRoleIds(pods: string, namespace: string): string[] {
+  return [
+    `${NO_ROLE_ID_MARK}, or they would hold both keys.`,
+    rule(`auth/${pods}/role/${namespace}/role-id`, 'deny'),
+    rule(`auth/${pods}/role/${namespace}.*`, 'deny'),
+  ];
 }
 
 /** A namespace's name has no dot. With a dash instead, `shop` could use the roles of `shop-eu`. */

@@ -18,7 +18,9 @@ interface Connection {
 
 /** What can be told without a token for Vault. */
 export function installationObjections(plan: SetupPlan): Objection[] {
-  return [...otherVault(plan, [installedHere(plan)]), ...otherName(plan)];
+  const moved = plan.hasNeverWorked ? [] : otherVault(plan, [installedHere(plan)]);
+  const former = installedHere(plan) ? [] : (plan.formerNamespaces ?? []);
+  return [...moved, ...otherName(plan), ...former.map((from) => movingControllers(from, plan))];
 }
 
 export function destinationObjections(situation: Situation): Objection[] {
@@ -30,12 +32,20 @@ export function destinationObjections(situation: Situation): Objection[] {
   // An installation can differ from the last values on purpose, as by an override in a HelmRelease.
   const last = lastValues(situation);
   const earlier = [installedHere(plan), last && connectionIn(last)];
-  const moved = otherVault(plan, earlier, connectionIn(files.own?.values));
+  const moved = isCorrection(situation)
+    ? []
+    : otherVault(plan, earlier, connectionIn(files.own?.values));
   const renamed = otherName(plan);
   return [
     ...(moved.length > 0 ? moved : emptyVault(situation)),
     ...(renamed.length > 0 ? renamed : secondName(situation)),
   ];
+}
+
+/** The earlier address has never worked, and this is still the Vault that was set up for the cluster. */
+function isCorrection({ plan, names, vault }: Situation): boolean {
+  const description = vault.mounts.get(names.accounts)?.description ?? '';
+  return plan.hasNeverWorked === true && description.startsWith(clusterMark(plan.cluster));
 }
 
 function installedHere({ installed, namespace }: SetupPlan): SetupPlan['installed'] {
@@ -70,7 +80,7 @@ function emptyVault({ plan, names, vault }: Situation): Objection[] {
     vault.mounts.has(names.accounts) ||
     vault.mounts.has(names.pods) ||
     vault.policyNames.has(names.controllers);
-  if (hasTraces || installedHere(plan)?.cluster !== plan.cluster.name) return [];
+  if (hasTraces || !isInstalled(plan)) return [];
   const lines = [
     `The installed controllers use auth/${names.accounts}, which the Vault at ${plan.vault.address} doesn't have. This run would set up that Vault from scratch.`,
     CHECK_VAULT,
@@ -78,9 +88,25 @@ function emptyVault({ plan, names, vault }: Situation): Objection[] {
   return [{ risk: 'vault', lines }];
 }
 
-function otherName({ installed, cluster, namespace }: SetupPlan): Objection[] {
+/** Whether the cluster has controllers that log in at this plan's mounts, or that this plan moves. */
+export function isInstalled(plan: SetupPlan): boolean {
+  const { cluster, formerNamespaces = [] } = plan;
+  return installedHere(plan)?.cluster === cluster.name || formerNamespaces.length > 0;
+}
+
+export function movingControllers(from: string, { namespace }: SetupPlan): Objection {
+  const lines = [
+    `This run would move the controllers from the namespace ${from} to ${namespace}. Those in ${from} could no longer log in to Vault.`,
+    `To keep them there, write this in the access file: namespace: ${from}`,
+  ];
+  return { risk: 'name', lines };
+}
+
+function otherName(plan: SetupPlan): Objection[] {
+  const { installed, cluster, namespace } = plan;
   if (installed?.cluster === undefined) return [];
   if (installed.namespace !== namespace) {
+    if (isInstalled(plan)) return [];
     const lines = [
       `The cluster already has kubernetes-vault in the namespace ${installed.namespace}, and this run would install a second one in ${namespace}.`,
       `${CHECK_CLUSTER} Otherwise, write this in the access file: namespace: ${installed.namespace}`,

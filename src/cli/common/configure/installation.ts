@@ -1,5 +1,5 @@
 /** Finds the controllers that the cluster already runs, under any name, and what they are configured with. */
-import { text } from '../../../shared/base/json.ts';
+import { text, time } from '../../../shared/base/json.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
@@ -16,36 +16,57 @@ const APP = 'kubernetes-vault';
 
 type OnError = (error: unknown) => undefined;
 
-/** Prefers the controllers in `namespace`. What the user may not read counts as missing, with a warning. */
+/**
+ * Prefers the controllers in `namespace`. Returns `unknown` if it has found none, but was denied a request.
+ * @param cluster finds only the controllers that log in at the mounts of this name
+ */
 export async function findInstallation(
   client: KubeClient,
   namespace: string,
-  warn: (line: string) => void,
-): Promise<Installation | undefined> {
+  cluster?: string,
+): Promise<Installation | 'unknown' | undefined> {
   let isDenied = false;
-  const found = await search(client, namespace, (error) => {
+  const found = await search(client, namespace, cluster, (error) => {
     isDenied ||= isKubeError(error) && error.kind === 'forbidden';
     return ignoreUnreadable(error);
   });
-  if (found === undefined && isDenied) {
-    warn(
-      "cannot check whether the cluster already uses another Vault or name, because you may not list Deployments or get the controllers' ConfigMap",
-    );
-  }
-  return found;
+  return found ?? (isDenied ? 'unknown' : undefined);
+}
+
+/** Kubernetes gives a new Deployment its conditions at once. No pod starts, becomes ready and fails again this soon. */
+const FIRST_STATUS_MS = 3_000;
+
+/**
+ * A controller is ready only after it has logged in to Vault. The condition `Available` has the time of its last change,
+ * so it tells controllers that have never been ready from those that are down.
+ */
+export function hasNeverBeenReady({ metadata, status }: Deployment): boolean {
+  const available = status?.conditions?.find(({ type }) => type === 'Available');
+  const [createdAt, changedAt] = [metadata?.creationTimestamp, available?.lastTransitionTime].map(
+    time,
+  );
+  if (createdAt === undefined || changedAt === undefined) return false;
+  const hasNeverChanged = Math.abs(changedAt - createdAt) <= FIRST_STATUS_MS;
+  return available?.status === 'False' && hasNeverChanged && !status?.readyReplicas;
+}
+
+/** The name of the cluster whose JWT mount this is. */
+export function clusterOfMount(loginMount: string | undefined): string | undefined {
+  return loginMount?.match(/^(.+)-accounts$/)?.[1];
 }
 
 async function search(
   client: KubeClient,
   namespace: string,
+  cluster: string | undefined,
   onError: OnError,
 ): Promise<Installation | undefined> {
   const list = async (path: string, selectors = {}) =>
     (await listAll(collectionAt<Deployment>(client, path), selectors).catch(onError)) ?? [];
   const withSettings = async (deployments: readonly Deployment[]) =>
-    (await Promise.all(deployments.map((one) => readSettings(client, one, onError)))).filter(
-      (one) => one !== undefined,
-    );
+    (await Promise.all(deployments.map((one) => readSettings(client, one, onError))))
+      .filter((one) => one !== undefined)
+      .filter(({ settings }) => cluster === undefined || settings.cluster === cluster);
   const hasSetup = ({ settings }: Installation) => settings.cluster !== undefined;
 
   // As a subchart with an alias, the chart has another label.
@@ -79,7 +100,7 @@ async function readSettings(
   const [address, vaultNamespace] = [setting('vault.addr'), setting('vault.namespace')];
   // Only the controllers know the value of an environment variable.
   const isKnown = !`${address}${vaultNamespace}`.includes('$');
-  const cluster = setting('namespaceRoles.loginMount')?.match(/^(.+)-accounts$/)?.[1];
+  const cluster = clusterOfMount(setting('namespaceRoles.loginMount'));
   return {
     deployment,
     settings: { namespace, cluster, ...(isKnown && { address, vaultNamespace }) },

@@ -11,6 +11,7 @@ import {
   FIRST_MINOR,
   findPolicyApi,
   isTooOldFor,
+  type PolicyApi,
   readVersion,
 } from '../../../shared/kube/versions.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../../shared/wire/old-kubelet.ts';
@@ -21,9 +22,16 @@ import { optionWarnings } from '../access/options/rules.ts';
 import type { SetupPlan } from '../access/plan.ts';
 import { terraformSizeWarnings } from '../access/request-size.ts';
 import { findServer } from '../caller/server.ts';
-import { findInstallation, type Installation } from './installation.ts';
+import {
+  findInstallation,
+  hasNeverBeenReady,
+  type Installation,
+  ignoreUnreadable,
+} from './installation.ts';
+import { findInstalledPolicies } from './installed-policies.ts';
 import { clusterLimits } from './next-steps.ts';
-import { printable } from './refusal.ts';
+import { findFormerNamespaces } from './other-installations.ts';
+import { printable, Refusal } from './refusal.ts';
 import { checkPodConnection, findVault } from './vault-connection.ts';
 
 export interface PlanDeps {
@@ -43,42 +51,66 @@ export async function loadPlan(
   const { variables, readFile, clock, complain } = deps;
   const say = (line: string) => complain(printable([`kubernetes-vault: ${line}`]));
   const vault = findVault(options, findServer(variables), readFile);
-  const client = options.remove ? undefined : deps.connect();
-  const { version, ...cluster } = client
-    ? await readCluster(client)
-    : await clusterToRemove(options, deps, say);
   const warn = (line: string) => say(`warning: ${line}`);
-  const installation = client && (await findInstallation(client, options.namespace, warn));
-  const name =
-    options.cluster ?? shortClusterName(ofCurrentContext(variables, 'cluster') ?? '', cluster.id);
-  const plan = {
+  const { version, found, admissionPolicies, ...cluster } = options.remove
+    ? await clusterToRemove(options, deps, say)
+    : await readCluster(deps.connect(), options.namespace, warn);
+  const installation = found === 'unknown' ? undefined : found;
+  const name = clusterName(options, variables, cluster.id);
+  const plan: SetupPlan = {
     ...options,
     invocation: invocationOf(flags, options),
     cluster: { ...cluster, name, choice: choiceIn(variables) },
     vault,
     installed: installation?.settings,
+    admissionPolicies,
   };
-  if (!options.remove) {
-    const tooLarge = options.output === 'terraform' ? terraformSizeWarnings(plan) : [];
-    for (const warning of [...optionWarnings(options), ...tooLarge]) warn(warning);
-    for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
-    const finding = await checkPodConnection(vault, variables, clock);
-    if (finding !== undefined) say(finding);
+  if (options.remove) {
+    const uninstalledAt = found === undefined ? clock.wallClock() : undefined;
+    return { plan: { ...plan, uninstalledAt }, installation };
   }
-  return { plan, installation };
+
+  const tooLarge = options.output === 'terraform' ? terraformSizeWarnings(plan) : [];
+  for (const warning of [...optionWarnings(options), ...tooLarge]) warn(warning);
+  for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
+  const finding = await checkPodConnection(vault, variables, clock);
+  if (finding !== undefined) say(finding);
+  const hasNeverWorked = installation
+    ? installation.settings.cluster === name && hasNeverBeenReady(installation.deployment)
+    : found !== 'unknown';
+  const formerNamespaces = admissionPolicies && findFormerNamespaces(plan);
+  return { plan: { ...plan, hasNeverWorked, formerNamespaces }, installation };
 }
 
-type ClusterFacts = Omit<SetupPlan['cluster'], 'name'> & { readonly version: string };
+interface ClusterFacts
+  extends Omit<SetupPlan['cluster'], 'name'>,
+    Pick<SetupPlan, 'admissionPolicies'> {
+  readonly version: string;
+  readonly found: Installation | 'unknown' | undefined;
+}
 
-/** A removal needs only the UID, and the cluster may have been deleted first. */
+/** A removal needs only the UID and the installation, and the cluster may have been deleted first. */
 async function clusterToRemove(
-  { cluster }: SetupOptions,
-  { connect }: PlanDeps,
+  options: SetupOptions,
+  { connect, variables }: PlanDeps,
   say: (line: string) => void,
 ): Promise<ClusterFacts> {
-  const unknown = { id: '', issuer: '', keys: [], version: '', policyApi: undefined };
+  const { cluster, namespace } = options;
+  const unknown: ClusterFacts = {
+    id: '',
+    issuer: '',
+    keys: [],
+    version: '',
+    policyApi: undefined,
+    found: 'unknown',
+  };
   try {
-    return { ...unknown, id: await readClusterId(connect()) };
+    const client = connect();
+    const id = await readClusterId(client);
+    const name = clusterName(options, variables, id);
+    // Without this answer, the script goes by Vault's tokens alone.
+    const found = await findInstallation(client, namespace, name).catch(() => unknown.found);
+    return { ...unknown, id, found };
   } catch (error) {
     const problem = `cannot read the cluster (${messageOf(error)})`;
     if (cluster === undefined) {
@@ -93,7 +125,11 @@ async function clusterToRemove(
   }
 }
 
-async function readCluster(client: KubeClient): Promise<ClusterFacts> {
+async function readCluster(
+  client: KubeClient,
+  namespace: string,
+  warn: (line: string) => void,
+): Promise<ClusterFacts> {
   const version = await readVersion(client);
   if (isTooOldFor('rollouts', version)) {
     throw new SetupError(
@@ -109,7 +145,42 @@ async function readCluster(client: KubeClient): Promise<ClusterFacts> {
   if (!issuer || keys.length === 0) {
     throw new Error('the API server names no issuer or no keys');
   }
-  return { id, issuer, keys, version, policyApi: await findPolicyApi(client) };
+  const policyApi = await findPolicyApi(client);
+  const installations = await readInstallations(client, namespace, policyApi, warn);
+  return { id, issuer, keys, version, policyApi, ...installations };
+}
+
+/** What the user may not read counts as missing, with a warning. */
+async function readInstallations(
+  client: KubeClient,
+  namespace: string,
+  policyApi: PolicyApi | undefined,
+  warn: (line: string) => void,
+): Promise<Pick<ClusterFacts, 'found' | 'admissionPolicies'>> {
+  const found = await findInstallation(client, namespace);
+  const installation = found === 'unknown' ? undefined : found;
+  if (found === 'unknown') {
+    warn(
+      "cannot check whether the cluster already uses another Vault or name, because you may not list Deployments or get the controllers' ConfigMap",
+    );
+  }
+  const policies = await findInstalledPolicies(client, policyApi, installation).catch(
+    (error: unknown) => {
+      if (!isKubeError(error) || error.kind !== 'forbidden') return ignoreUnreadable(error);
+      const problem = 'you may not list MutatingAdmissionPolicies and ValidatingAdmissionPolicies';
+      const { namespace: elsewhere = namespace } = installation?.settings ?? {};
+      if (elsewhere === namespace)
+        return void warn(
+          `cannot check whether the cluster has another installation, because ${problem}`,
+        );
+      throw new Refusal(
+        `The cluster already has kubernetes-vault in the namespace ${elsewhere}, and ${problem}, which show whether both would change the same pods.`,
+        `Get that permission. Or, if you meant that installation, write this in the access file: namespace: ${elsewhere}`,
+      );
+    },
+  );
+  const hasOthers = policies?.some((policy) => policy.namespace !== namespace);
+  return { found, admissionPolicies: hasOthers ? policies : undefined };
 }
 
 function explainNoKeys(error: unknown): never {
@@ -117,6 +188,10 @@ function explainNoKeys(error: unknown): never {
   throw new Error(
     'the API server does not publish the keys of its service account tokens: its --service-account-issuer must be an https URL, and a proxy before it must pass /.well-known/ and /openid/ on',
   );
+}
+
+function clusterName({ cluster }: SetupOptions, variables: Environment, id: string): string {
+  return cluster ?? shortClusterName(ofCurrentContext(variables, 'cluster') ?? '', id);
 }
 
 /** What installers call every cluster. */

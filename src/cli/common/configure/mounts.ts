@@ -1,6 +1,7 @@
 /** The two auth mounts. Their description says which cluster and folder they serve. */
 import { mountMark, SETUP_MARK } from '../access/marks.ts';
 import type { Change } from './change.ts';
+import { movingControllers } from './destination.ts';
 import { leavesOverlap } from './folders.ts';
 import { type Objection, Refusal } from './refusal.ts';
 import type { Situation } from './situation.ts';
@@ -39,13 +40,8 @@ export function mountObjections(situation: Situation): Objection[] {
     ];
     objections.push({ risk: 'folder', lines });
   }
-  if (namespace && namespace !== plan.namespace) {
-    const lines = [
-      `The controllers in the namespace ${namespace} would lose their access to Vault, which would go to those in ${plan.namespace}.`,
-      `To keep them, write this in the access file: namespace: ${namespace}`,
-    ];
-    objections.push({ risk: 'name', lines });
-  }
+  if (namespace && namespace !== plan.namespace)
+    objections.push(movingControllers(namespace, plan));
   return objections;
 }
 

@@ -3,7 +3,8 @@
  * one. So even a rule that only allows can be a limit, and removing it, or moving the paths away from under it, would
  * open something.
  */
-import { POLICY_MARKER } from '../access/marks.ts';
+import { NO_ROLE_ID_MARK, POLICY_MARKER } from '../access/marks.ts';
+import { noRoleIds } from '../access/policies.ts';
 import { withoutParsedValues } from '../access/role-creation.ts';
 import { difference } from './change.ts';
 import { pathOf, rulesAboveMarker, rulesIn, textBelowMarker } from './policy-text.ts';
@@ -12,7 +13,9 @@ import type { Situation } from './situation.ts';
 
 /** @throws Refusal if the policy would lose a rule that may be the user's */
 export function refuseLostRules(situation: Situation, name: string, text: string): void {
-  const lost = rulesNotIn(rulesIn(text), rulesAboveMarker(situation.vault.policies.get(name)));
+  const stored = situation.vault.policies.get(name);
+  const kept = [...rulesIn(text), ...denialsForControllers(situation, stored)];
+  const lost = rulesNotIn(kept, rulesAboveMarker(stored));
   if (lost.length === 0) return;
   const isGenerated = generatedRules(situation, name);
   const foreign = lost.filter((rule) => !isGenerated(rule));
@@ -25,6 +28,17 @@ export function refuseLostRules(situation: Situation, name: string, text: string
     'Delete them, or move them to the end of the policy, below this line:',
     POLICY_MARKER,
   );
+}
+
+/** The generated rules that deny the controllers' namespaces. They go when no controllers are left there. */
+function denialsForControllers({ names }: Situation, policy = ''): string[] {
+  const afterMarks = policy.split(new RegExp(`^${NO_ROLE_ID_MARK}.*`, 'm')).slice(1);
+  return afterMarks.flatMap((text) => {
+    const found = rulesIn(text).slice(0, 2);
+    const namespace = pathOf(found[0] ?? '').split('/')[3] ?? '';
+    const generated = rulesIn(noRoleIds(names.pods, namespace).join('\n'));
+    return rulesNotIn(generated, found).length === 0 ? found : [];
+  });
 }
 
 /** A rule still counts as there if it has only gained limits at its end, or the parsed forms of its values. */

@@ -16,6 +16,11 @@ import {
   mountsToRetune,
 } from './mounts.ts';
 import { omissionObjections } from './omissions.ts';
+import {
+  formerReleaseNotes,
+  refuseSharedNamespaces,
+  sharedNamespaceWarnings,
+} from './other-installations.ts';
 import { planPolicies, refuseUnmarkedPolicies } from './policies.ts';
 import { requireConsent } from './refusal.ts';
 import { planRoles, refuseUnlistedRoles } from './roles.ts';
@@ -49,6 +54,7 @@ export async function planChanges(
   const names = namesInVault(given.cluster.name);
   const files = readValuesFiles(directory);
   const vault = await readVault(session, given, isDryRun);
+  refuseSharedNamespaces(given, files);
   // In the wrong Vault or cluster, the advice of all later checks would mislead.
   const first = { plan: given, names, vault, files, run };
   const objections = [...destinationObjections(first), ...mountObjections(first)];
@@ -110,8 +116,13 @@ function stepsFor(situation: Situation, { change: keys, notes: notesOnKeys }: Ke
       ...(hasVersions(vault.engines, plan) ? [] : [noteOnVersion]),
       ...roles.notes,
       ...notesOnKeys,
+      ...formerReleaseNotes(plan),
     ],
-    warnings: [...values.warnings, ...folderWarnings(situation, policies.folderPolicy)],
+    warnings: [
+      ...values.warnings,
+      ...folderWarnings(situation, policies.folderPolicy),
+      ...sharedNamespaceWarnings(plan, situation.files),
+    ],
   };
 }
 

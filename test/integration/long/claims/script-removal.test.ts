@@ -61,7 +61,7 @@ test('the removal waits for the pods’ tokens, and then leaves nothing of ours 
   const message = await refusal(() => remover.removes(plan));
   assert.match(
     message,
-    quoting('src/cli/setup/removal.ts', 'pods still have tokens of', / auth\/gone-pods: 1\./),
+    quoting('src/cli/setup/in-use.ts', 'pods still have tokens of', / auth\/gone-pods: 1\./),
   );
   await remover.types(adviceIn(message));
   assert.match(

@@ -59,6 +59,7 @@ async function scriptOf(checkout: string, vault: OpenBao, { file, issuer }: Inpu
     { filename: 'access.yaml' },
     {
       variables: { VAULT_ADDR: vault.addr },
+      directory: import.meta.dirname,
       readFile: () => JSON.stringify(file),
       connect: () => answeringWithoutLists(...cluster),
       clock: systemClock,

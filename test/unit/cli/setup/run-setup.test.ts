@@ -72,6 +72,7 @@ async function setUp(
     readFile,
     connect: () => answeringWithoutLists(...cluster),
     clock: virtualClock(),
+    directory: import.meta.dirname,
     print: (text) => (script += text),
     complain: (text) => (said += text),
   });
