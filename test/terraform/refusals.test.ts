@@ -27,6 +27,7 @@ const IN_USE = quoting(
 const SECOND_NAME = quoting('src/cli/setup/terraform/checks.ts', 'already set up as', / prod\. /);
 /** `Tofu` drops the source lines that an error quotes, except from JSON. */
 const APPLY_WITH_SOURCE = 'apply -auto-approve -json';
+const NEW_FOLDER = { asGiven: ['folder'] };
 const issuer = tokenIssuer();
 
 async function startWith(...secrets: string[]): Promise<OpenBao> {
@@ -56,10 +57,12 @@ test('a folder with secrets is refused, at first and in a move, until the namesp
   assert.equal(await mountsAndPolicies(vault), before);
   await tofu.apply(fileFor(vault, { namespaces: ['shop'] }), await basicRights(vault, 'prod'));
 
-  const moving = await tofu.apply(fileFor(vault, { folder: 'a/b' })).then(assert.fail, String);
+  const moving = await tofu
+    .apply(fileFor(vault, { folder: 'a/b' }, NEW_FOLDER))
+    .then(assert.fail, String);
   assert.equal(IN_USE.exec(moving)?.[1], 'hr/, it/');
   assert.match(moving, /namespaces: \['\*'\]/);
-  await tofu.apply(fileFor(vault, { folder: 'a/b', namespaces: ['*'] }));
+  await tofu.apply(fileFor(vault, { folder: 'a/b', namespaces: ['*'] }, NEW_FOLDER));
   await put(vault, 'a/b/shop/db');
   await (await readerIn(vault, 'prod'))('secret/data/a/b/shop/db');
 });
@@ -69,12 +72,49 @@ test('a folder without subfolders needs no list, and no value reaches the state'
   using tofu = await Tofu.initialized(vault, 'terraform');
   const token = await tokenWith(vault, fromGuide('The token', 'hcl', 'prod'));
   for (const folder of ['apps', 'a/missing/apps', 'a/b']) {
-    await tofu.apply(fileFor(vault, { folder }), token);
+    await tofu.apply(fileFor(vault, { folder }, NEW_FOLDER), token);
     assert.doesNotMatch(tofu.state(), /hunter2/);
   }
   await tofu.run('fmt -check -diff');
   await tofu.run(NO_CHANGES, token);
 });
+
+for (const program of ['opentofu', 'terraform'] as const) {
+  test(`${program} refuses to drop the list of namespaces, or to close the folder`, async () => {
+    await using vault = await startWith('apps/shop/db');
+    using tofu = await Tofu.initialized(vault, program);
+    const token = await basicRights(vault, 'prod');
+    const namespaces = ['shop', 'team-*'];
+    await tofu.apply(fileFor(vault, { namespaces }), token);
+    const read = await readerIn(vault, 'prod');
+    const jwt = issuer.token({ namespace: 'stranger' });
+    const logIn = () => vault.request('POST', 'auth/prod-accounts/login', { role: 'role-id', jwt });
+
+    await assert.rejects(
+      tofu.apply(
+        fileFor(vault, { grants: [{ namespaces: ['shop'], read: ['secret/a'], write: [] }] }),
+        token,
+      ),
+      quoting('src/cli/setup/terraform/checks.ts', 'printed without a list:', / shop,team-\*\. /),
+    );
+    assert.doesNotMatch(await mountsAndPolicies(vault), /grants/);
+    await assert.rejects(logIn(), { status: 400 });
+    await assert.rejects(
+      tofu.apply(fileFor(vault, { namespaces, folder: 'new' }, { asGiven: ['name'] }), token),
+      quoting(
+        'src/cli/setup/terraform/checks.ts',
+        'would change from',
+        / secret\/apps to secret\/new, .*--as-given=folder/,
+      ),
+    );
+    await read('secret/data/apps/shop/db');
+
+    await tofu.apply(fileFor(vault, { namespaces: ['*'], folder: 'new' }, NEW_FOLDER), token);
+    await logIn();
+    tofu.use(fileFor(vault, { folder: 'new' }));
+    await tofu.run(NO_CHANGES, token);
+  });
+}
 
 test('a folder in KV version 1 is checked too', async () => {
   await using vault = await startWith();
@@ -208,9 +248,9 @@ test('a rebuilt cluster takes its mounts over, and its folder is still checked',
     quoting('src/cli/setup/terraform/checks.ts', /auth\/prod-pods /, 'belongs to another cluster'),
   );
   await new Administrator(vault).types(String(/vault auth tune .*? prod-pods/.exec(refusal)));
-  await assert.rejects(tofu.apply(fileFor(vault, { cluster, folder: 'used' })), IN_USE);
+  await assert.rejects(tofu.apply(fileFor(vault, { cluster, folder: 'used' }, NEW_FOLDER)), IN_USE);
   await assert.rejects(
-    tofu.apply(fileFor(vault, { cluster, folder: 'used', namespaces: ['payroll'] })),
+    tofu.apply(fileFor(vault, { cluster, folder: 'used', namespaces: ['payroll'] }, NEW_FOLDER)),
     quoting('src/cli/setup/terraform/checks.ts', 'of the new layout', /: shop\. /),
   );
   assert.match(await tofu.apply(fileFor(vault, { cluster })), / 0 destroyed/);

@@ -37,6 +37,7 @@ async function describeCluster(vault: OpenBao, name: string, folder: string): Pr
   await vault.request('POST', `sys/auth/${name}-pods`, { type: 'approle', description });
 }
 
+const NEW_FOLDER = { asGiven: ['folder'] };
 const advisedFolder = (text: string): string => /folder: '(.+?)'/.exec(text)?.[1] ?? '';
 const advisedClusters = (text: string): string[] =>
   /share-folders-with: \[(.+?)\]/.exec(text)?.[1]?.split(', ') ?? [];
@@ -53,18 +54,18 @@ test('a second cluster is refused production’s folder, at first and in a move,
   assert.equal(REFUSED.exec(refusal)?.[1], 'prod (secret/apps)');
   assert.equal(await mountsAndPolicies(vault), before);
 
-  const apart = setupTerraform({ ...staging, folder: advisedFolder(refusal) });
+  const apart = setupTerraform({ ...staging, folder: advisedFolder(refusal) }, NEW_FOLDER);
   assert.doesNotMatch(await tofu.apply(apart), WARNING);
   const read = await readerIn(vault, 'staging');
-  await assert.rejects(tofu.apply(setupTerraform(staging)), REFUSED);
+  await assert.rejects(tofu.apply(setupTerraform(staging, NEW_FOLDER)), REFUSED);
   await assert.rejects(read(PASSWORD), { status: 403 });
 
   const sharing = { ...staging, shareFoldersWith: advisedClusters(refusal) };
   await assert.rejects(
-    tofu.apply(setupTerraform({ ...sharing, namespaces: undefined })),
+    tofu.apply(setupTerraform({ ...sharing, namespaces: undefined }, NEW_FOLDER)),
     quoting('src/cli/setup/terraform/used-folder.ts', 'already has secrets'),
   );
-  assert.doesNotMatch(await tofu.apply(setupTerraform(sharing)), WARNING);
+  assert.doesNotMatch(await tofu.apply(setupTerraform(sharing, NEW_FOLDER)), WARNING);
   await read(PASSWORD);
   assert.match(await ofProd.run('apply -auto-approve'), WARNING);
   assert.match(await ofProd.run(NO_CHANGES), /Warning: Check block/);
@@ -108,7 +109,7 @@ test('two clusters that one apply creates cannot see each other in the plan, so 
   await read(PASSWORD);
 
   const moved = { ...staging, folder: advisedFolder(warningOutput(printed)) };
-  assert.doesNotMatch(await tofu.apply(setupTerraform(moved)), WARNING);
+  assert.doesNotMatch(await tofu.apply(setupTerraform(moved, NEW_FOLDER)), WARNING);
   await assert.rejects(read(PASSWORD), { status: 403 });
 });
 

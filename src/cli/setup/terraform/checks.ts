@@ -3,6 +3,7 @@ import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { clusterMark, SETUP_MARK } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 import { splitKvPath } from '../../common/access/policies.ts';
+import { NAMESPACE_CLAIM } from '../../common/access/roles.ts';
 import { terraformName } from './names.ts';
 import { block, Expression, quoted, withRemedy } from './syntax.ts';
 
@@ -125,6 +126,7 @@ export function vaultChecks(
     checkPath(terraformName(plan, 'mounts'), 'sys/auth', [
       sameCluster(plan),
       ...(isInstalled && !asGiven.includes('vault') ? [sameVault(plan)] : []),
+      ...(asGiven.includes('folder') ? [] : [sameFolder(plan)]),
       ...(asGiven.includes('name') ? [] : [noOtherName(plan)]),
     ]),
     ...(namespaces.includes('*') ? [] : [unlistedRoles(plan, namespaces)]),
@@ -202,6 +204,37 @@ function sameVault(plan: SetupPlan): Condition {
     holds: `anytrue([for text in ${ownDescriptions(plan, DATA)} : text != ""])`,
     otherwise: `The cluster ${plan.cluster.name} is installed, but the provider's Vault has neither auth/${accounts} nor auth/${pods}. Check the provider's address and namespace, and VAULT_ADDR. If you mean to create the mounts in this Vault, print this file again with --as-given=vault.`,
   };
+}
+
+/** Terraform rewrites the policy as a whole, so unlike `apply`, it can't keep the earlier folder open. */
+function sameFolder(plan: SetupPlan): Condition {
+  const wanted = `${plan.kv}/${plan.folder}`;
+  const folders = `flatten([for text in ${ownDescriptions(plan, SHOWN_DATA)} : regexall(", folder ([^,]+), ", text)])`;
+  const message = `The folder of the cluster ${plan.cluster.name} would change from %s to %s, and running pods would immediately lose access to the old one. Check "kv" and "folder" in the access file. If you do mean that, first copy the secrets, and grant any old paths that are still in use. Then print this file again with --as-given=folder.`;
+  return {
+    holds: `length(${folders}) == 0 || contains(${folders}, ${quoted(wanted)})`,
+    otherwise: new Expression(
+      `format(${quoted(message)}, join(", ", distinct(${folders})), ${quoted(wanted)})`,
+    ),
+  };
+}
+
+/**
+ * For the role `role-id` in a file without a list of namespaces. With ignore_changes, the plan has the list that is in
+ * Vault, so the condition can refuse to drop it. A data source would fail while the role is missing.
+ */
+export function keepsListOfNamespaces(plan: SetupPlan): string {
+  const claim = `bound_claims[${quoted(NAMESPACE_CLAIM)}]`;
+  const listed = `try(self.${claim}, "*")`;
+  const message = `Vault gives roles only to these namespaces, and this file was printed without a list: %s. Without it, every namespace gets all that the policy ${namesInVault(plan.cluster.name).ownFolder} grants. Keep the list under "namespaces" in the access file, or allow all with namespaces: ['*']. Then print this file again.`;
+  return block(
+    'lifecycle',
+    { ignore_changes: [new Expression(claim)] },
+    block('postcondition', {
+      condition: new Expression(`${listed} == "*"`),
+      error_message: new Expression(`format(${quoted(message)}, ${listed})`),
+    }),
+  );
 }
 
 /** A new name for the same cluster and controllers usually means that the kubeconfig has the wrong context. */

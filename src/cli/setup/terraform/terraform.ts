@@ -10,7 +10,7 @@ import { setupPolicies } from '../../common/access/policies.ts';
 import { type SetupRole, setupRoles } from '../../common/access/roles.ts';
 import { setupValues } from '../../common/access/values.ts';
 import { deployAdvice } from '../../common/configure/next-steps.ts';
-import { type Installation, newFolderLocal, vaultChecks } from './checks.ts';
+import { type Installation, keepsListOfNamespaces, newFolderLocal, vaultChecks } from './checks.ts';
 import { terraformImports } from './imports.ts';
 import { loginRoleAddress, mountAddress, policyName, roleName, terraformName } from './names.ts';
 import { noNewOverlap, sharedFolders } from './shared-folders.ts';
@@ -151,6 +151,7 @@ function loginRole(plan: SetupPlan, role: SetupRole): string {
     `resource "vault_jwt_auth_backend_role" "${roleName(plan, role)}"`,
     { backend: new Expression(`${mountAddress(plan, 'accounts')}.path`), role_name: role.name },
     { ...settings, bound_claims: claims ? Object.fromEntries(joined) : undefined },
+    role.name === 'role-id' && !plan.namespaces ? keepsListOfNamespaces(plan) : '',
   );
 }
 
