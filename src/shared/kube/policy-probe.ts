@@ -109,6 +109,20 @@ export class PolicyProbe {
     return address !== own && displayAddress(address);
   }
 
+  /**
+   * Returns the Vault address of each policy that would change a new pod. There are several if installations overlap.
+   * @throws KubeError
+   */
+  async addressesIn(namespace: string): Promise<string[]> {
+    const event = await dryRun(this.#deps.client, namespace, { [ANNOTATION.approle]: '' });
+    if (stateIn(event) === undefined) return [];
+    const answers = event.action?.split('\n').slice(0, -1) ?? [];
+    // A policy of 2.0.0 adds no line, so it shows only in the source, which is that of the last policy.
+    const last = `${event.source?.component} ${event.source?.host ?? ''}`;
+    const all = answers.at(-1) === last ? answers : [...answers, last];
+    return all.map((answer) => displayAddress(answer.slice(answer.indexOf(' ') + 1)));
+  }
+
   async #askInjection(namespace: string): Promise<Injection | undefined> {
     const event = await dryRun(this.#deps.client, namespace, { [ANNOTATION.approle]: '' });
     if (stateIn(event) === undefined) return undefined;

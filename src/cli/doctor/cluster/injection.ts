@@ -2,14 +2,21 @@
 
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { WatchedNamespaces } from '../../../shared/base/pattern.ts';
-import { isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import { EVENTS_RBAC_RULE } from '../../../shared/kube/events/events-api.ts';
 import type { PolicyProbe, PolicyState } from '../../../shared/kube/policy-probe.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../../shared/wire/old-kubelet.ts';
+import { SEPARATE_INSTALLATIONS_GUIDE } from '../../common/access/plan.ts';
+import { mapInPool } from '../../common/caller/pool.ts';
 import { about, type Finding } from '../finding.ts';
 
 const it = about('injection');
+
+/** These keep the search for a second installation within seconds, and its finding within a line or two. */
+const MAX_ASKED = 1_000;
+const AT_ONCE = 8;
+const NAMED = 5;
 
 /**
  * An installation without the policy has no finding.
@@ -20,8 +27,50 @@ export async function examineInjection(
   watch: WatchedNamespaces,
   withPods: readonly string[],
 ): Promise<Finding[]> {
-  const finding = await tryInFirstOf(new Set([...withPods, ...likelyNamespaces(watch)]), policy);
-  return policy.isInstalled || finding.result === 'ok' ? [finding] : [];
+  const namespaces = new Set([...withPods, ...likelyNamespaces(watch)]);
+  const finding = await tryInFirstOf(namespaces, policy);
+  if (finding.result === 'ok') return [finding, ...(await findOverlap([...namespaces], policy))];
+  return policy.isInstalled ? [finding] : [];
+}
+
+/**
+ * Asks in each namespace, because the controllers must not read the policies themselves, which can have role_ids. It is
+ * no failure, because the doctor can't tell which Vault is the right one, and a failed test would make Flux roll back the
+ * very upgrade that separates the two.
+ */
+async function findOverlap(namespaces: readonly string[], policy: PolicyProbe): Promise<Finding[]> {
+  const overlap = about('injection.overlap');
+  const asked = namespaces.slice(0, MAX_ASKED);
+  const answers = await mapInPool(
+    asked,
+    async (namespace) => ({
+      namespace,
+      addresses: await policy.addressesIn(namespace).catch(asKubeError),
+    }),
+    AT_ONCE,
+  );
+  const shared = answers.flatMap(({ namespace, addresses }) =>
+    !isKubeError(addresses) && addresses.length > 1 ? { namespace, addresses } : [],
+  );
+  if (shared.length === 0) {
+    const left = `only ${asked.length} of ${namespaces.length} namespaces were checked for a second installation`;
+    return asked.length < namespaces.length ? [overlap.skipped(left)] : [];
+  }
+  const names = shared.map(({ namespace }) => namespace);
+  const where =
+    names.slice(0, NAMED).join(', ') +
+    (names.length > NAMED ? `, and ${names.length - NAMED} more` : '');
+  const vaults = [...new Set(shared.flatMap(({ addresses }) => addresses))].toSorted();
+  const chance =
+    vaults.length > 1
+      ? `whether a pod gets its secrets from ${vaults.join(' or ')}`
+      : 'whose settings a pod gets';
+  return [
+    overlap.warning(
+      `another installation's admission policy also changes new pods in ${where}, so chance decides ${chance}`,
+      advise`list the installations with ${runnable('kubectl get mutatingadmissionpolicies')}, and uninstall one, or give each its own watchNamespace (${SEPARATE_INSTALLATIONS_GUIDE})`,
+    ),
+  ];
 }
 
 async function tryInFirstOf(namespaces: Iterable<string>, policy: PolicyProbe): Promise<Finding> {
