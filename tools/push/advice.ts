@@ -1,4 +1,5 @@
 import { DOCKER_HUB } from './destination.ts';
+import { REFUSED } from './presence.ts';
 
 /** What to do about a failed push, judging by the message of Helm or the engine. */
 export function adviceFor(message: string, loginCommand: string): string | undefined {
@@ -9,26 +10,9 @@ export function adviceFor(message: string, loginCommand: string): string | undef
     return "This machine does not trust the registry's certificate. Add its CA to the system's certificates.";
   }
   if (REFUSED.test(message)) {
-    return `You are not logged in to the registry, or your account may not push there. To log in, run: ${loginCommand}`;
+    return `You are not logged in to the registry, or your account may not pull or push there. To log in, run: ${loginCommand}`;
   }
   return undefined;
-}
-
-/**
- * Whether a pull has failed because the tag doesn't exist. Some registries deny access to a repository until its first
- * push. If the login is the cause instead, the push is denied too, and so replaces nothing. Amazon ECR is the exception,
- * because its policies can allow a push without a pull.
- */
-export function saysAbsent(message: string): boolean {
-  if (message.includes('not authorized to perform') || saysOtherPlatform(message)) return false;
-  return /(?:manifest|name)[ _]unknown|(?<!file )not found/i.test(message) || REFUSED.test(message);
-}
-
-/** Whether a pull has failed because the tag exists only for other platforms. */
-export function saysOtherPlatform(message: string): boolean {
-  return /match the specified platform|no match(?:ing manifest)? for|no image found in/.test(
-    message,
-  );
 }
 
 /** @param conflicts for each tag, a line that says how its content differs */
@@ -49,6 +33,24 @@ export function adviceForConflicts(conflicts: readonly string[], images: string)
   ].join('\n');
 }
 
-/** "Permission denied" is about a local file or socket. */
-const REFUSED =
-  /unauthorized|forbidden|(?<!permission )denied|authentication required|no basic auth|credential not found/i;
+/** @param output the end of the pull's output */
+export function adviceForUnknown(address: string, output: string, loginCommand: string): string {
+  return [
+    `nothing was pushed, because it is unknown whether ${address} already has other code:`,
+    output,
+    '',
+    adviceFor(output, loginCommand) ?? 'Correct the cause, and run the same command again.',
+    "If this registry denies the pull although you are logged in, and you know that the tag doesn't exist, add ASSUME_NEW=1.",
+  ].join('\n');
+}
+
+/** @param output the end of the pull's output */
+export function adviceForUnreadable(address: string, output: string): string {
+  return [
+    `nothing was pushed, because ${address} exists, but could not be pulled for a comparison:`,
+    output,
+    '',
+    "Check that this machine can download the registry's layers, which often come from another host, and run the same command again.",
+    'Or push to a new path, by changing REGISTRY.',
+  ].join('\n');
+}

@@ -14,9 +14,10 @@ import { CHARTS } from '../release/charts.ts';
 import { pathOfInstalled } from '../servers/cache.ts';
 import { Failure, runTool } from '../servers/failure.ts';
 import { step } from '../servers/step.ts';
-import { adviceFor, adviceForConflicts, saysAbsent, saysOtherPlatform } from './advice.ts';
+import { adviceFor, adviceForConflicts, adviceForUnknown, adviceForUnreadable } from './advice.ts';
 import { readDestination } from './destination.ts';
 import { findLogin } from './login.ts';
+import { presenceAfter } from './presence.ts';
 import { chartUpload, imageUpload, type Push, type Upload } from './uploads.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
@@ -48,10 +49,10 @@ await runTool('push', async () => {
   );
   const isMissing = (upload: Upload) => missing.has(upload);
 
-  // Only a write proves that the login may push. The charts take a second, so they go before the build.
-  for (const chart of charts.filter(isMissing)) await send(push, chart);
   if (images.some(isMissing)) await buildIntoStore(push);
   for (const image of images.filter(isMissing)) await send(push, image);
+  // Flux and Argo CD may install a chart as soon as it is published, so its images must exist by then.
+  for (const chart of charts.filter(isMissing)) await send(push, chart);
 
   console.log(`\nPushed, for nodes with linux/${settings.platform.architecture}:`);
   for (const upload of [...images, ...charts]) {
@@ -62,33 +63,29 @@ await runTool('push', async () => {
 /**
  * Returns what the registry doesn't have yet. A tag that has the same code is left alone, so an interrupted push can be
  * repeated, even if the registry's tags are immutable.
- * @param assumesNew whether a tag that can't be pulled counts as missing
+ * @param assumesNew whether a tag whose manifest can't be read counts as missing
  * @throws Failure if a tag has other content, or if that can't be determined
  */
 async function findMissing(
-  { images, login }: Push,
+  { host, images, login }: Push,
   uploads: readonly Upload[],
   assumesNew: boolean,
 ): Promise<Set<Upload>> {
   const missing = new Set<Upload>();
   const conflicts: string[] = [];
   for (const upload of uploads) {
-    const { ok, tail } = await upload.pull();
+    const { address } = upload;
+    const { ok, stdout, tail } = await upload.pull();
     if (ok) {
       const difference = await upload.difference();
-      if (difference) conflicts.push(`${upload.address} ${difference}`);
-    } else if (saysOtherPlatform(tail)) {
-      conflicts.push(`${upload.address} is for another PLATFORM`);
-    } else if (assumesNew || saysAbsent(tail)) {
-      missing.add(upload);
-    } else {
-      const advice =
-        adviceFor(tail, login.command) ?? 'Correct the cause, and run the same command again.';
-      throw new Failure(
-        `nothing was pushed, because it is unknown whether ${upload.address} already has other code:\n${tail}\n\n` +
-          `${advice}\nIf this registry allows a push but no pull, and you know that the tag doesn't exist, add ASSUME_NEW=1.`,
-      );
+      if (difference) conflicts.push(`${address} ${difference}`);
+      continue;
     }
+    const presence = presenceAfter(`${stdout}\n${tail}`, host);
+    if (presence === 'other-platform') conflicts.push(`${address} is for another PLATFORM`);
+    else if (presence === 'unreadable') throw new Failure(adviceForUnreadable(address, tail));
+    else if (presence === 'absent' || assumesNew) missing.add(upload);
+    else throw new Failure(adviceForUnknown(address, tail, login.command));
   }
   if (conflicts.length > 0) throw new Failure(adviceForConflicts(conflicts, images));
   return missing;

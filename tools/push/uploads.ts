@@ -69,7 +69,8 @@ function filesIn(folder: string): Map<string, Buffer> {
 export function imageUpload(push: Push, image: ImageOfProgram): Upload {
   const { engine, settings, lock } = push;
   const address = `${settings.prefix}${image.name}:${lock.version}`;
-  const flags = ['--quiet'];
+  // Docker's progress shows whether it has got the manifest, which its errors don't always.
+  const flags = engine.name === 'docker' ? [] : ['--quiet'];
   // Docker's daemon decides by itself which registries need TLS.
   if (push.isPlainHttp && engine.name !== 'docker') flags.push('--tls-verify=false');
   // Buildah builds with a HOME of its own, but credential helpers need the user's.

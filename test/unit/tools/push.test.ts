@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { CODE_LABEL } from '../../../tools/images/code-digest.ts';
 import { ENGINES } from '../../../tools/images/engine/engine.ts';
-import { adviceFor, adviceForConflicts, saysAbsent } from '../../../tools/push/advice.ts';
+import { adviceFor, adviceForConflicts } from '../../../tools/push/advice.ts';
 import { readDestination } from '../../../tools/push/destination.ts';
 import { findLogin } from '../../../tools/push/login.ts';
+import { presenceAfter } from '../../../tools/push/presence.ts';
 import { readInspection } from '../../../tools/push/uploads.ts';
 import { execute } from '../../support/execute.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -82,21 +83,46 @@ test('only a refusal by the registry is blamed on the login', () => {
   }
 });
 
-test('a failed pull shows that a tag is free only if the registry says so, or would deny the push too', () => {
-  const absent = [
-    'Error response from daemon: manifest for r.example/a:1 not found: manifest unknown',
-    'Error: r.example/charts/a:1: not found',
-    "name unknown: The repository with name 'a' does not exist in the registry",
-    "pull access denied for team/a, repository does not exist or may require 'docker login'",
-  ];
-  const unknown = [
-    'dial tcp 127.0.0.1:5000: connect: connection refused',
-    'toomanyrequests: You have reached your pull rate limit',
-    'denied: User: ci is not authorized to perform: ecr:GetDownloadUrlForLayer',
-    'no match for platform in manifest: not found',
-    'exec: "docker-credential-desktop": executable file not found in $PATH',
-  ];
-  assert.deepEqual([...absent, ...unknown].filter(saysAbsent), absent);
+test('only the answer for the manifest shows whether a tag exists', () => {
+  const outputs = {
+    absent: [
+      'Error response from daemon: manifest for r.example/a:1 not found: manifest unknown',
+      'Error: r.example/charts/a:1: not found',
+      "name unknown: The repository with name 'a' does not exist in the registry",
+      'unknown: artifact team/a:1 not found',
+      'unknown: Tag 1 was deleted or has expired. To pull, revive via time machine',
+      'unauthorized: access to the requested resource is not authorized',
+    ],
+    'other-platform': ['no match for platform in manifest: not found'],
+    unreadable: [
+      'error pulling image configuration: download failed after attempts=1: 403 Forbidden',
+      '1: Pulling from team/a\ndenied: requested access to the resource is denied',
+      'failed to perform "Fetch" on source: sha256:0a1b: not found',
+      'reading manifest sha256:0a1b in r.example/a: manifest unknown',
+    ],
+    unknown: [
+      'dial tcp 127.0.0.1:5000: connect: connection refused',
+      'toomanyrequests: You have reached your pull rate limit',
+      'denied: User: ci is not authorized to perform: ecr:BatchGetImage',
+      'reading manifest 1 in r.example/a: StatusCode: 403, Forbidden',
+      'exec: "docker-credential-desktop": executable file not found in $PATH',
+      'error getting credentials: docker-credential-pass: gpg: not found',
+    ],
+  };
+  for (const [expected, examples] of Object.entries(outputs)) {
+    for (const output of examples)
+      assert.equal(presenceAfter(output, 'r.example'), expected, output);
+  }
+});
+
+test('a denial means a new repository only where the push would be denied too', () => {
+  const denial =
+    "pull access denied for team/a, repository does not exist or may require 'docker login'";
+  assert.deepEqual(
+    ['docker.io', 'quay.io', 'ghcr.io', 'r.example'].map((host) => presenceAfter(denial, host)),
+    ['absent', 'absent', 'absent', 'unknown'],
+  );
+  assert.equal(presenceAfter(`1: Pulling from team/a\n${denial}`, 'docker.io'), 'unreadable');
 });
 
 test('the advised path is the next build, except on Docker Hub, which has no nested repositories', () => {

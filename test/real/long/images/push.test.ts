@@ -15,6 +15,7 @@ import { shared } from '../../../support/installation/shared.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { findBinary } from '../../../support/real/process/binaries.ts';
 import { type Registry, startRegistry } from '../../../support/real/registry.ts';
+import { registryFront } from '../../../support/real/registry-front.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const CHECKOUT = join(import.meta.dirname, '../../../..');
@@ -96,10 +97,10 @@ test('a missing or expired login stops it before the build, and the advised comm
     quoting(
       ['tools/images/build-all.ts', 'tools/push/push.ts'],
       /^/,
-      'Pushing',
-      / oci:.*^/,
       'Building',
       /.*^Pushing \S+-init:.*^/ms,
+      'Pushing',
+      / oci:.*^/ms,
       'Pushed,',
       / /,
     ),
@@ -158,6 +159,30 @@ test('a registry without TLS needs PLAIN_HTTP=1, and an open one needs no login'
   assert.match(await person.failsEarly(settings), /add PLAIN_HTTP=1/);
   await person.types(`${PUSH} ${settings} PLAIN_HTTP=1`);
   await assertPushed(open, 'team', OWN);
+});
+
+test('a tag is kept if its layers or its manifest are denied, and is pushed again after Quay has deleted it', async () => {
+  await using open = await startRegistry({ isOpen: true });
+  using front = await registryFront(open);
+  const person = new User();
+  const settings = (to: string) => `REGISTRY=${to}/team PLAIN_HTTP=1 WITHOUT=charts`;
+  await person.types(`${PUSH} ${settings(open.host)}`);
+  const throughFront = settings(front.host);
+
+  front.rejects('blobs', 403, 'DENIED', 'Forbidden');
+  assert.match(
+    await person.failsEarly(`${throughFront} ASSUME_NEW=1`),
+    quoting('tools/push/advice.ts', 'exists, but could not be pulled'),
+  );
+  front.rejects('manifests', 403, 'DENIED', 'Forbidden');
+  assert.match(
+    await person.failsEarly(throughFront),
+    quoting('tools/push/advice.ts', 'it is unknown whether'),
+  );
+  const message = `Tag ${version()} was deleted or has expired. To pull, revive via time machine`;
+  front.rejects('manifests', 404, 'TAG_EXPIRED', message);
+  await person.types(`${PUSH} ${throughFront}`);
+  assert.equal(front.pushed.length, IMAGES.length);
 });
 
 test('an unknown CA is named before the build', async () => {
