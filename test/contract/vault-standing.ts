@@ -76,8 +76,8 @@ export function standing(on: VaultFixture): void {
     assert.deepEqual(self.policies, ['controller', 'default']);
     assert.ok(self.ttl > 3_000 && self.ttl <= 3_600);
     const role = (await on.asController('GET', 'auth/token/roles/controller')).json.data;
-    assert.deepEqual([role.renewable, role.period, role.token_period], [true, 3600, 3600]);
-    assert.deepEqual([role.explicit_max_ttl, role.orphan], [0, true]);
+    assert.deepEqual([role.renewable, role.token_period], [true, 3600]);
+    assert.deepEqual([role.token_explicit_max_ttl, role.orphan], [0, true]);
     const renewed = await on.asController('POST', 'auth/token/renew-self', {});
     assert.deepEqual([renewed.json.auth.lease_duration, renewed.json.auth.renewable], [3600, true]);
   });

@@ -26,7 +26,7 @@ await addToPolicy(
   vault,
   [
     ...ALLOWED.map((path) => creationRule(path)),
-    creationRule(pathOf('other'), { ...NAMESPACE_ROLE, token_period: '1h' }),
+    creationRule(pathOf('other'), 'another-policy'),
     ...[...ALLOWED, pathOf('other'), pathOf('no-create'), 'auth/nothing/role/+'].map(mintRules),
     readFileSync(deployFile('quick-start/policies/keep-alive.hcl'), 'utf8'),
   ].join('\n'),

@@ -10,11 +10,14 @@ import { parse } from 'yaml';
 import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/cli/common/access/marks.ts';
 import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
 import { setupTerraform } from '../../src/cli/setup/terraform/terraform.ts';
+import { namespaceRoleParameters } from '../../src/controller/delivery/namespace-roles.ts';
 import { TRIAL_ROLE } from '../../src/shared/wire/role-name.ts';
 import { formerCheckout } from '../support/former/former-dist.ts';
 import { shared } from '../support/installation/shared.ts';
 import { quoting } from '../support/quoting.ts';
+import { AdminClient } from '../support/real/admin-client.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
+import { likeOpenBao274 } from '../support/servers/openbao-2.7.4.ts';
 import { Administrator, kvOn, planFor } from '../support/setup.ts';
 import { restoreSetup } from '../support/stored.ts';
 import { Tofu } from '../support/tofu.ts';
@@ -76,6 +79,15 @@ function leastRights(name: string, headers = {}): Promise<NodeJS.ProcessEnv> {
 function createRole(name: string, role: string) {
   const shape = { ...NAMESPACE_ROLE, token_policies: `${name}-own-folder` };
   return post(`auth/${name}-pods/role/${role}`, shape);
+}
+
+/** Creates a namespace's role with the controllers' policy, and with the behavior of OpenBao 2.7.4. */
+async function controllersCreateRole(name: string, role: string): Promise<void> {
+  await using newer = await likeOpenBao274(vault);
+  const { auth } = await post('auth/token/create', { policies: [`${name}-controllers`] });
+  const client = new AdminClient(`${newer.url}/v1/`, { 'x-vault-token': auth.client_token });
+  const shape = namespaceRoleParameters(`${name}-own-folder`);
+  await client.request('POST', `auth/${name}-pods/role/${role}`, shape);
 }
 
 /** Logs in as a pod does: its service account fetches the role_id, and the controllers mint the secret_id. */
@@ -281,6 +293,7 @@ test('Terraform applies the file, also over that of the last release, and a runn
   using fresh = await Tofu.initialized(vault, 'terraform');
   await fresh.apply(setupTerraform(planOf('fresh', ACCESS)), await leastRights('fresh'));
   await (await podOf('fresh', 'shop')).read(MAIL);
+  await controllersCreateRole('fresh', 'team-a');
   const values = parse(await fresh.run('output -raw kubernetes_vault_fresh_values'));
   assert.equal(values.namespaceRoles.managedBy, 'terraform');
 
@@ -294,6 +307,7 @@ test('Terraform applies the file, also over that of the last release, and a runn
   assert.match(await upgraded.apply(setupTerraform(plan)), / 0 destroyed/);
   await pod.renew();
   await pod.read(MAIL);
+  await controllersCreateRole('upgraded', 'team-a');
   await upgraded.run(NO_CHANGES);
 });
 

@@ -1,15 +1,15 @@
+import { creationLimits } from '../../../src/cli/common/access/role-creation.ts';
 import { NAMESPACE_ROLE, type TokenIssuer } from '../vault/service-accounts.ts';
 import type { Installation, PodWish } from './installation.ts';
 
-/** The rules that let the controller create a role. `role` is a path such as `auth/pods/role/+`. */
-export function creationRule(role: string, parameters: object = NAMESPACE_ROLE): string {
-  const allowed = Object.entries(parameters).map(([key, value]) => `${key} = ["${value}"]`);
-  const denied = Object.keys(parameters).map((key) => `${key} = ["", []]`);
+/** The rule that lets the controller create a role with this policy. `role` is a path such as `auth/pods/role/+`. */
+export function creationRule(role: string, policy = NAMESPACE_ROLE.token_policies): string {
+  const { required, allowed, denied } = creationLimits(policy);
   return `path "${role}" {
     capabilities = ["create"]
-    required_parameters = ${JSON.stringify(Object.keys(parameters))}
-    allowed_parameters = { ${allowed.join(', ')} }
-    denied_parameters = { ${denied.join(', ')} }
+    required_parameters = ${required}
+    allowed_parameters = ${allowed}
+    denied_parameters = ${denied}
   }`;
 }
 

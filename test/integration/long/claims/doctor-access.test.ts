@@ -426,9 +426,10 @@ test('what the script of 1.0.0-alpha.5 has made fails no check, and the new scri
         'Vault 1.21 or later',
       ),
     );
+    assertFinds(found, /^skipped namespace-roles\.rights/);
     assertFinds(found, /^skipped namespace-roles\.shape/);
     assertFinds(found, /^skipped namespace-roles\.rules/);
-    assert.equal(found.length, 3, found.join('\n'));
+    assert.equal(found.length, 4, found.join('\n'));
     await its.setsUp(old);
     assert.deepEqual(await doctorComplaints(vault, its.folder, old, world), []);
   }
