@@ -30,14 +30,14 @@ async function stagingReader(vault: OpenBao): Promise<() => Promise<unknown>> {
   return () => vault.requestAs(auth.client_token, 'GET', PASSWORD);
 }
 
-/** Runs the script, and returns what it prints after its Helm command. */
+/** Runs the script, and returns what it prints after its Helm commands. */
 async function lastWords(
   administrator: Administrator,
   plan: SetupPlan,
   flags = '',
 ): Promise<string> {
   return (await administrator.setsUp(plan, `${flags} 2>&1`)).replace(
-    /^.*helm upgrade[^\n]*\s*/s,
+    /^.*helm test[^\n]*\s*/s,
     '',
   );
 }
