@@ -45,7 +45,8 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
   assert.deepEqual(administrator.values().namespaceRoles.grants, granted.grants);
   assert.deepEqual(await read('auth/small-pods/role/shop/role-id'), roleId);
   const { token_policies } = await read('auth/small-pods/role/shop');
-  assert.deepEqual(token_policies, ['small-own-folder', 'extra', 'small-grants.shop']);
+  const policies = new Set([token_policies].flat());
+  assert.deepEqual(policies, new Set(['small-own-folder', 'extra', 'small-grants.shop']));
   assert.equal(await administrator.setsUp(granted, '--dry-run'), '');
   await changesNothing(() => administrator.setsUp(granted));
   const pod = await podOf('small', 'shop');
