@@ -89,10 +89,7 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
       text = [text, ...rulesOfEarlierFolder(situation, text)].join('\n');
       folderPolicy = text;
     }
-    // The first text of the other policies is the same for every cluster.
-    const isWorthShowing =
-      run.dryRun || stored !== undefined || name.startsWith(names.grantsPrefix);
-    const details = isWorthShowing ? difference(linesOf(stored), linesOf(text)) : [];
+    const details = worthShowing(situation, name, difference(linesOf(stored), linesOf(text)));
     const summary = `write the policy ${name}`;
     const after = `${text}\n`;
     changes.push({ kind: 'change-policy', name, before: stored, after, summary, details });
@@ -100,6 +97,17 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
   // One flag confirms them all, so the message has them all.
   if (leftBehind.length > 0 && !run.rulesChecked) refuseMovedPaths(leftBehind, run.thisRun);
   return { changes, folderPolicy };
+}
+
+/** A dry run shows everything. Otherwise, the output has every line that is lost, and every new access of a pod. */
+function worthShowing({ names, vault, run }: Situation, name: string, lines: string[]): string[] {
+  if (run.dryRun || name.startsWith(names.grantsPrefix)) return lines;
+  // The first text of the other policies is the same for every cluster.
+  if (!vault.policies.has(name)) return [];
+  if (name !== names.controllers) return lines;
+  const lost = lines.filter((line) => line.startsWith('  <'));
+  const added = lines.length - lost.length;
+  return added > 1 ? [...lost, `  > ${added} lines, which --dry-run shows`] : lines;
 }
 
 function refuseMovedPaths(lines: readonly string[], thisRun: string): never {

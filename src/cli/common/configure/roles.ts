@@ -39,7 +39,9 @@ export function planRoles(situation: Situation): { changes: Change[]; notes: str
     const settings = { ...role.settings, ...(isControllers && addedPolicy(situation, current)) };
     const body = current ? update(situation, { ...role, settings }, current) : settings;
     if (body === undefined) continue;
-    const summary = `${current ? 'update' : 'create'} ${path}: ${JSON.stringify(body)}`;
+    // A new role has the same settings in every cluster.
+    const details = current || situation.run.dryRun ? `: ${JSON.stringify(body)}` : '';
+    const summary = `${current ? 'update' : 'create'} ${path}${details}`;
     changes.push({ kind: 'write', path, body, summary });
     if (current && 'token_policies' in body) withNewPolicy.push(name);
   }

@@ -1,4 +1,5 @@
 /** Plans the files with the chart's values. */
+import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { text } from '../../../shared/base/json.ts';
 import { valuesText } from '../access/values.ts';
@@ -40,8 +41,8 @@ export function planValues({ plan, vault, files, run }: Situation): ValuesPlan {
   const changes: Change[] = [];
   const before = files.generated;
   if (before?.text !== content && !isDeepStrictEqual(before?.values, parseValues(yaml))) {
-    const lines = linesOf(before?.text).filter((line) => !line.startsWith('#'));
-    const details = before || run.dryRun ? difference(lines, linesOf(yaml)) : [];
+    const lines = shortLines(before?.text).filter((line) => !line.startsWith('#'));
+    const details = before || run.dryRun ? difference(lines, shortLines(yaml)) : [];
     changes.push({
       kind: 'write-file',
       file: generated,
@@ -70,4 +71,15 @@ export function planValues({ plan, vault, files, run }: Situation): ValuesPlan {
     files: [...(edited ? [legacy] : []), generated, ...(files.own || !edited ? [own] : [])],
     warnings: edited ? reviewEditedValues(files, parseValues(yaml)) : [],
   };
+}
+
+/** A certificate would fill the screen, and say nothing. A digest of its text stands in for it. */
+function shortLines(values = ''): string[] {
+  const digestOf = (pem: string) => hash('sha256', pem.replace(/\s/g, '')).slice(0, 8);
+  return linesOf(
+    values.replace(
+      /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g,
+      (pem) => `(certificate ${digestOf(pem)})`,
+    ),
+  );
 }
