@@ -1,10 +1,10 @@
-/** The user's own values take precedence in Helm, so a run is refused if they would hide a decision of the access file. */
+/** The user's own values take precedence in Helm, so a run is refused if they would hide a decision, or break pods. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import { Administrator } from '../../support/setup.ts';
-import { granting, setupRig, WITH_FILE } from '../../support/setup-rig.ts';
+import { commandIn, granting, setupRig, WITH_FILE } from '../../support/setup-rig.ts';
 
 const { vault, write, planOf, refusal } = await setupRig();
 await write('sys/mounts/database', { type: 'database' });
@@ -38,12 +38,14 @@ test('a copy of all values is accepted until it would hide a change, and the adv
   assert.deepEqual(keysIn(await refusal(() => run({ vault: { ca: undefined } }))), [
     'vault.ca.pem',
   ]);
-  await administrator.types('rm values.setup.yaml');
+  await administrator.types('mv values.setup.yaml elsewhere');
   assert.deepEqual(keysIn(await refusal(() => run({ registry: 'new.example' }))), [
     'global.imageRegistry',
   ]);
-  administrator.folder.write('values.own.yaml', '');
-  await run(changes);
+  await administrator.types('mv elsewhere values.setup.yaml; : >values.own.yaml');
+  const printed = await run(changes);
+  assert.match(printed, /^ {2}< +\(certificate \w{8}\)\n {2}> +\(certificate \w{8}\)$/m);
+  assert.match(printed, /> path "secret\/data\/mail"/);
 });
 
 test("a copy of the CA for the pods alone doesn't hide a new CA", async () => {
@@ -74,4 +76,16 @@ test('own values may add to what the access file decides, and set what it leaves
   };
   await run(['mysql', 'database']);
   assert.deepEqual(keysIn(await refusal(() => run(['mysql']))), ['rollouts.leaseMounts']);
+});
+
+test('without Helm, a new CA that has failed to verify Vault is refused once the chart is installed', async () => {
+  const administrator = new Administrator(vault);
+  const installed = { namespace: 'kubernetes-vault', cluster: 'gitops' };
+  await administrator.setsUp(planOf('gitops', { vault: { ...FIRST.vault, isUntrusted: true } }));
+  const run = ({ caPem }: typeof oldCa) =>
+    administrator.setsUp(planOf('gitops', { installed, vault: { ca: caPem, isUntrusted: true } }));
+  await run(oldCa);
+  const message = await refusal(() => run(newCa));
+  assert.match(message, /has just failed to verify Vault/);
+  await administrator.types(commandIn(message));
 });

@@ -49,6 +49,8 @@ export interface SetupPlan extends Omit<SetupOptions, Replaced> {
     readonly ca?: string | undefined;
     /** The name that the controllers and pods expect in Vault's certificate, if that is not the host of `addressForPods`. */
     readonly serverName?: string | undefined;
+    /** From the administrator's machine, that CA and name have failed to verify the certificate at the pods' address. */
+    readonly isUntrusted?: true | undefined;
   };
   readonly invocation?: Invocation;
   readonly installed?: Installed | undefined;

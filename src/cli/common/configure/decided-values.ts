@@ -45,15 +45,18 @@ export function decisionOn({ plan }: Pick<Situation, 'plan'>, key: string): unkn
   return valueAt(setupValues(plan, true), key);
 }
 
-/** Returns those decided values that `values` sets differently. */
-export function contradictedIn(values: Fields, situation: Situation): DecidedValue[] {
-  // The user's own CA in a ConfigMap or Secret can be renewed without a run, so it is meant to replace the generated one.
-  const hasCaElsewhere = ['existingConfigMap', 'existingSecret'].some((name) =>
+/** The user's own CA in a ConfigMap or Secret can be renewed without a run, so it is meant to replace the generated one. */
+export function hasCaElsewhere(values: Fields | undefined): boolean {
+  return ['existingConfigMap', 'existingSecret'].some((name) =>
     valueAt(values, `vault.ca.${name}`),
   );
+}
+
+/** Returns those decided values that `values` sets differently. */
+export function contradictedIn(values: Fields, situation: Situation): DecidedValue[] {
   return DECIDED_VALUES.filter(({ key, rule }) => {
     const [given, decided] = [valueAt(values, key), decisionOn(situation, key)];
-    if (decided === undefined || (key === 'vault.ca.pem' && hasCaElsewhere)) return false;
+    if (decided === undefined || (key === 'vault.ca.pem' && hasCaElsewhere(values))) return false;
     if (rule === 'at-least') return elements(decided).some((one) => !elements(given).includes(one));
     return !isSame(given, decided);
   });

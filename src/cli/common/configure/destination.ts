@@ -1,8 +1,10 @@
 /** Notices a run that is aimed at the wrong Vault or cluster, as after a change of VAULT_ADDR or of the context. */
+import { isDeepStrictEqual } from 'node:util';
 import { text } from '../../../shared/base/json.ts';
 import { clusterMark } from '../access/marks.ts';
 import type { SetupPlan } from '../access/plan.ts';
 import { sameAddress } from '../caller/server.ts';
+import { hasCaElsewhere } from './decided-values.ts';
 import type { Objection } from './refusal.ts';
 import type { Situation } from './situation.ts';
 import { lastValues, valueAt } from './values-files.ts';
@@ -39,7 +41,28 @@ export function destinationObjections(situation: Situation): Objection[] {
   return [
     ...(moved.length > 0 ? moved : emptyVault(situation)),
     ...(renamed.length > 0 ? renamed : secondName(situation)),
+    ...untrustedVault(situation),
   ];
+}
+
+/** Only a change is refused, because this machine may reach another listener at that address than the pods do. */
+function untrustedVault(situation: Situation): Objection[] {
+  const { plan, files, run } = situation;
+  const { isUntrusted, addressForPods, ca, serverName } = plan.vault;
+  if (!isUntrusted || run.triesConnection || !isInstalled(plan)) return [];
+  const before = ['addr', 'ca.pem', 'tlsServerName'].map((key) =>
+    valueAt(lastValues(situation), `vault.${key}`),
+  );
+  if (
+    isDeepStrictEqual(before, [addressForPods, ca, serverName]) ||
+    hasCaElsewhere(files.own?.values)
+  )
+    return [];
+  const lines = [
+    `This run would give new pods a CA or server name that has just failed to verify Vault at ${addressForPods}. They would not start.`,
+    'Check pod-vault-cacert and pod-vault-server-name in the access file. Their defaults are your VAULT_CACERT and VAULT_TLS_SERVER_NAME.',
+  ];
+  return [{ risk: 'settings', lines }];
 }
 
 /** The earlier address has never worked, and this is still the Vault that was set up for the cluster. */

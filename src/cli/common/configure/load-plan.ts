@@ -73,13 +73,16 @@ export async function loadPlan(
   const tooLarge = options.output === 'terraform' ? terraformSizeWarnings(plan) : [];
   for (const warning of [...optionWarnings(options), ...tooLarge]) warn(warning);
   for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
-  const finding = await checkPodConnection(vault, variables, clock);
-  if (finding !== undefined) say(finding);
+  const { message, isUntrusted } = await checkPodConnection(vault, variables, clock);
+  if (message !== undefined) say(message);
   const hasNeverWorked = installation
     ? installation.settings.cluster === name && hasNeverBeenReady(installation.deployment)
     : found !== 'unknown';
   const formerNamespaces = admissionPolicies && findFormerNamespaces(plan);
-  return { plan: { ...plan, hasNeverWorked, formerNamespaces }, installation };
+  return {
+    plan: { ...plan, vault: { ...vault, isUntrusted }, hasNeverWorked, formerNamespaces },
+    installation,
+  };
 }
 
 interface ClusterFacts

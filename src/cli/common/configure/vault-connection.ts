@@ -101,16 +101,16 @@ const DEADLINE_MS = 3_000;
 
 /**
  * Connects as a pod will: a pod has neither this machine's CAs nor its VAULT_SKIP_VERIFY. Returns a warning if that
- * fails, and a note if this machine can't reach the listener that pods use. Neither stops `setup`.
+ * fails, and a note if this machine can't reach the listener that pods use.
  */
 export async function checkPodConnection(
   { address, addressForPods, ca, serverName }: SetupPlan['vault'],
   variables: Environment,
   clock: Clock,
-): Promise<string | undefined> {
+): Promise<{ readonly message?: string; readonly isUntrusted?: true }> {
   const { protocol, hostname } = new URL(addressForPods);
   if (protocol === 'http:')
-    return `warning: pods will reach Vault without TLS, at ${addressForPods}`;
+    return { message: `warning: pods will reach Vault without TLS, at ${addressForPods}` };
   const name = serverName ?? hostname.replace(/^\[|\]$/g, '');
   const connection = {
     ca: ca ?? rootCertificates.join('\n'),
@@ -132,9 +132,10 @@ export async function checkPodConnection(
   const own = new URL(address);
   const isForwarded = own.protocol === 'https:' && THIS_MACHINE.test(own.hostname);
   const failure = await failureAt(isForwarded ? address : addressForPods);
-  if (failure === undefined) return undefined;
+  if (failure === undefined) return {};
   if (isUntrusted(failure.cause)) {
-    return `warning: ${expected}, and will refuse Vault's: ${failure.detail}. ${flags}`;
+    const message = `warning: ${expected}, and will refuse Vault's: ${failure.detail}. ${flags}`;
+    return { message, isUntrusted: true };
   }
   // VAULT_ADDR may be an ingress with a certificate of its own. Only a valid one for the pods' own host proves anything.
   const mayProve =
@@ -142,6 +143,8 @@ export async function checkPodConnection(
     own.protocol === 'https:' &&
     address !== addressForPods &&
     serverName === undefined;
-  if (mayProve && (await failureAt(address)) === undefined) return undefined;
-  return `note: ${expected}. That could not be checked from this machine (${failure.detail}). ${flags}`;
+  if (mayProve && (await failureAt(address)) === undefined) return {};
+  return {
+    message: `note: ${expected}. That could not be checked from this machine (${failure.detail}). ${flags}`,
+  };
 }
