@@ -109,7 +109,7 @@ test('neither a mistyped address nor that of another Vault reaches the pods, but
   assert.equal(await addressOfPods(), 'moved');
 });
 
-test("the trial has the controllers' labels and their new NetworkPolicy, and a missing image ends it", async () => {
+test("the trial has the controllers' labels and identity, and a missing image ends it", async () => {
   const seen = Promise.withResolvers<KubeObject>();
   user.doctor = (pod) => {
     seen.resolve(pod);
@@ -154,7 +154,7 @@ test('another login mount is refused with the workloads that use the old one', a
         { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: '1', controller: true },
       ],
     },
-    spec: { containers: [{ name: 'db', image: 'db' }] },
+    spec: { serviceAccountName: 'db', containers: [{ name: 'db', image: 'db' }] },
   };
   await until(
     'the policy serves the pod',

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { type Clock, every, pause } from '../../shared/base/clock.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
+import { asKubeError, FinalKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { microTime } from '../../shared/kube/lease-api.ts';
 import type { Lease } from '../../shared/wire/kubernetes.ts';
 import { Refusal, Stop } from '../common/configure/refusal.ts';
@@ -15,9 +15,9 @@ const NAME = 'kubernetes-vault-apply';
 
 const RENEW_EVERY_MS = 3_000;
 /** A Lease that stays unchanged for this long belongs to a run that was killed. The clocks of two laptops are not compared. */
-export const ABANDONED_AFTER_MS = 15_000;
+const ABANDONED_AFTER_MS = 15_000;
 const LOOK_EVERY_MS = 500;
-export const MAX_WAIT_MS = 600_000;
+const MAX_WAIT_MS = 600_000;
 
 interface LockDeps {
   readonly client: KubeClient;
@@ -47,11 +47,11 @@ export class RunLock implements AsyncDisposable {
     const { clock, progress } = this.#deps;
     try {
       await this.#takeInTurn();
+      await this.#renew();
     } catch (error) {
-      if (asKubeError(error).kind !== 'forbidden') throw error;
-      progress(
-        `warning: another run could interfere with this one, because you may not get, create, patch and delete the Lease ${NAME} in the namespace default`,
-      );
+      // RBAC or an admission policy may keep this user out of that namespace.
+      if (!isDenial(error)) throw error;
+      progress(`warning: another run could interfere with this one: ${error.message}`);
       return;
     }
     this.#renewals = every(clock, RENEW_EVERY_MS, () => void this.#renew().catch(asKubeError));
@@ -65,7 +65,7 @@ export class RunLock implements AsyncDisposable {
     if (!this.isHeld) return;
     const result = await this.#renew().catch(asKubeError);
     if (!isKubeError(result)) return;
-    if (result.retryable || result.kind === 'unauthorized') throw result;
+    if (!isDenial(result)) throw result;
     throw new Stop(
       'This run was suspended or cut off from the cluster, and another run has started since. Run the same command again.',
     );
@@ -137,12 +137,16 @@ export class RunLock implements AsyncDisposable {
   #send(method: 'GET' | 'POST' | 'PATCH' | 'DELETE', value?: object): Promise<Lease> {
     const contentType = method === 'PATCH' ? 'application/json-patch+json' : 'application/json';
     return this.#deps.client.json<Lease>({
-      name: `use the Lease ${NAME}`,
+      name: `lock the Lease default/${NAME}`,
       method,
       path: method === 'POST' ? LEASES : `${LEASES}/${NAME}`,
       ...(value && { body: { contentType, value } }),
     });
   }
+}
+
+function isDenial(error: unknown): error is FinalKubeError {
+  return error instanceof FinalKubeError && error.kind !== 'unauthorized';
 }
 
 function ignoreRace(error: unknown): undefined {

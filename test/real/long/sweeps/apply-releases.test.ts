@@ -44,11 +44,23 @@ test('a parent chart with the name of ours is not replaced', async () => {
   assert.match(output, /up to date/);
 });
 
-test('a killed upgrade of a release that has only timed out is unlocked without an uninstall, on the same cluster', async () => {
-  await assert.rejects(helm(`${UPGRADE} --wait=watcher --timeout 1ms`));
-  await user.types(`helm ${UPGRADE} -n ${NAME} --wait=watcher >/dev/null 2>&1 &
+const killHelm = () =>
+  user.types(`helm ${UPGRADE} -n ${NAME} --wait=watcher >/dev/null 2>&1 &
     until helm list --pending -q -n ${NAME} | grep -q .; do kill -0 $!; done
     kill -KILL $!`);
+
+test("another program's killed installation is unlocked without an uninstall", async () => {
+  await killHelm();
+  const command = commandIn((await user.applies()).output);
+  assert.match(command, /^helm rollback/);
+  await user.types(command);
+  assert.equal((await user.applies('--dry-run')).code, 0);
+  await helm(`uninstall ${NAME} --no-hooks`);
+});
+
+test('a killed upgrade of a release that has only timed out is unlocked without an uninstall, on the same cluster', async () => {
+  await assert.rejects(helm(`${UPGRADE} --wait=watcher --timeout 1ms`));
+  await killHelm();
   const { output } = await user.applies('--yes', 'HELM_KUBECONTEXT=other');
   await user.types(`export HELM_KUBECONTEXT=other; ${commandIn(output)}`);
   assert.equal(JSON.parse(await helm(`history ${NAME} -o json`)).at(-1).status, 'deployed');
@@ -96,6 +108,9 @@ test('a user who may not see the installation is told that it was not checked', 
   const { KUBECONFIG } = plane.laptop({ token: await plane.serviceAccountToken('default', 'ci') });
   const { output } = await user.applies(`--dry-run --skip-helm --kubeconfig ${KUBECONFIG}`);
   assert.match(output, /warning: cannot check whether the cluster already uses another Vault/);
+  const unlocked = await user.applies(`--yes --skip-helm --kubeconfig ${KUBECONFIG}`);
+  assert.match(unlocked.output, /another run could interfere.*cannot create resource "leases"/);
+  assert.equal(unlocked.code, 0);
 });
 
 test("the guide's command gives pods another address for Vault, which a plain apply refuses", async () => {
