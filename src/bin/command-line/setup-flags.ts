@@ -107,7 +107,7 @@ An access file (docs/reference/setup.md):
   grants:
     - { namespaces: [shop, billing], read: [secret/shared/mail] }
 
-Exit codes: 0 the changes were made, or shown in a dry run; 1 the run was refused or has failed, or the doctor has; 2 a flag, an environment variable or the access file is invalid, or the cluster is too old`;
+Exit codes: 0 the changes were made, or shown in a dry run; 1 the run was refused or has failed, or the doctor has found a fault of the installation; 2 a flag, an environment variable or the access file is invalid, or the cluster is too old`;
 
 const NOTES = `
 For a Vault administrator without access to the cluster, or for Terraform. Reads the current cluster, VAULT_ADDR, VAULT_CACERT,

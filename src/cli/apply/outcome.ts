@@ -1,11 +1,17 @@
 /** The end of a run. It says "ready" only for what the doctor has tried, and otherwise names what nobody has. */
 import { version } from '../../shared/base/version.ts';
+import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { withChoiceInCommand } from '../../shared/kube/api/kubeconfig-choice.ts';
 import type { SetupPlan } from '../common/access/plan.ts';
 import { linesOf } from '../common/configure/change.ts';
 import { deployAdvice, NOT_TRIED, PROOFS } from '../common/configure/next-steps.ts';
 import type { Planned } from '../common/configure/plan-changes.ts';
-import { hasFailed, renderTable, withChoiceInAdvice } from '../common/findings/report.ts';
+import {
+  type Finding,
+  hasFailed,
+  renderTable,
+  withChoiceInAdvice,
+} from '../common/findings/report.ts';
 import type { DoctorResult } from './doctor-pod.ts';
 
 /** The doctor only warns if no controller is running. */
@@ -16,49 +22,66 @@ export interface Outcome {
   readonly code: 0 | 1;
 }
 
+/** A team can make these fail by itself, as with its own NetworkPolicy, and the doctor can't tell that from our fault. */
+const OF_APPS = /^(?:pods\..*|writers|rollouts\.workloads)$/;
+
 /** @param result undefined if the release has no controllers */
-export function afterHelm(result: DoctorResult | undefined, { cluster }: SetupPlan): Outcome {
+export function afterHelm(result: DoctorResult | undefined, plan: SetupPlan): Outcome {
+  const { cluster } = plan;
   const installed = `kubernetes-vault ${version()} is installed in the cluster ${cluster.name}`;
   const advice = deployAdvice(cluster, cluster.choice);
   if (result === undefined)
     return { code: 0, lines: [`${installed}, without controllers.`, NOT_TRIED, ...advice] };
   if ('problem' in result) {
-    const cause = result.problem.map((line) => `  ${line}`);
     const lines = [
       `${installed}, but the doctor has not run:`,
-      ...cause,
+      ...result.problem.map((line) => `  ${line}`),
       NOT_TRIED,
       'Remove the cause, and run the same command again.',
     ];
     return { code: 1, lines };
   }
 
-  const { choice = {} } = cluster;
-  const findings = result.findings.map((one) => withChoiceInAdvice(one, choice));
-  const table = renderTable(findings, {
-    headline: undefined,
-    colours: false,
-    choice,
-    onlyProblems: true,
-  });
-  const report = linesOf(table).filter(Boolean);
-  report.push(`The doctor's checks: ${report.pop()}`);
-  if (hasFailed(findings)) {
+  const { findings } = result;
+  const report = reportOf(findings, cluster.choice ?? {});
+  if (hasFailed(findings.filter(({ check }) => !OF_APPS.test(check)))) {
     const failure =
       'The changes were made, but the doctor has failed. Follow its advice, and run the same command again.';
     return { code: 1, lines: [...report, failure] };
   }
-  const untried = Object.entries(REQUIRED).flatMap(([check, what]) => {
-    const finding = findings.find((one) => one.check === check);
-    return finding?.result === 'ok'
-      ? []
-      : [`  ${what}: ${finding?.reason ?? 'the doctor has no such check'}`];
-  });
+  const missing = unseen(findings, plan);
   const ending =
-    untried.length > 0
-      ? [`${installed}, but the doctor has not seen:`, ...untried]
+    missing.length > 0
+      ? [`${installed}, but the doctor has not seen:`, ...missing]
       : [`kubernetes-vault ${version()} is ready in the cluster ${cluster.name}.`];
   return { code: 0, lines: [...report, ...ending, ...advice] };
+}
+
+function reportOf(findings: readonly Finding[], choice: KubeconfigChoice): string[] {
+  const table = renderTable(
+    findings.map((one) => withChoiceInAdvice(one, choice)),
+    { headline: undefined, colours: false, choice, onlyProblems: true },
+  );
+  const lines = linesOf(table).filter(Boolean);
+  return [...lines.slice(0, -1), `The doctor's checks: ${lines.at(-1)}`];
+}
+
+/** Returns an indented line for each condition of "ready" that the findings don't show. */
+function unseen(findings: readonly Finding[], { formerNamespaces = [] }: SetupPlan): string[] {
+  const findingOf = (check: string) => findings.find((one) => one.check === check);
+  const lines = Object.entries(REQUIRED)
+    .filter(([check]) => findingOf(check)?.result !== 'ok')
+    .map(([check, what]) => `  ${what}: ${findingOf(check)?.reason ?? 'it has no such check'}`);
+  if (hasFailed(findings))
+    lines.push(
+      "  that every app gets its secrets: follow the advice above, or ask the app's team to",
+    );
+  // During a move of the controllers, both admission policies lead to the same Vault.
+  if (findingOf('injection.overlap')?.result === 'warning' && formerNamespaces.length === 0)
+    lines.push(
+      '  that new pods use this installation, and not another one: follow the advice above',
+    );
+  return lines;
 }
 
 /** What remains to be done if this command doesn't run Helm. */

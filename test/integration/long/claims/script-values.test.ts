@@ -74,7 +74,7 @@ test('beside an edited values.yaml, a new address is shown and applied, and a li
   );
   assert.match(
     await administrator.setsUp(moved, '--as-given=vault'),
-    /-f values.yaml -f values.setup.yaml\n$/,
+    /-f values.yaml -f values.setup.yaml\n/,
   );
   assert.equal(administrator.values().vault.addr, 'https://moved');
   assert.equal(administrator.values('values.yaml').replicas, 5);
