@@ -36,10 +36,7 @@ async function lastWords(
   plan: SetupPlan,
   flags = '',
 ): Promise<string> {
-  return (await administrator.setsUp(plan, `${flags} 2>&1`)).replace(
-    /^.*helm test[^\n]*\s*/s,
-    '',
-  );
+  return (await administrator.setsUp(plan, `${flags} 2>&1`)).replace(/^.*helm test[^\n]*\s*/s, '');
 }
 
 /** Gives a token every right but that to read the other clusters' policies. */
