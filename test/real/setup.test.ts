@@ -56,12 +56,17 @@ test("the manual's commands for the doctor find a controller of the chart that h
   const { metadata, spec } = (await plane.request<KubeObject>('GET', CONTROLLERS)).spec.template;
   const pod = { metadata: { ...metadata, name: 'waiting' }, spec };
   await plane.request('POST', '/api/v1/namespaces/kubernetes-vault/pods', pod);
+  const labels = { ...metadata.labels, 'app.kubernetes.io/name': 'kubernetes-vault-doctor' };
+  const ofDoctor = { metadata: { name: 'no-controller', labels }, spec };
+  await plane.request('POST', '/api/v1/namespaces/kubernetes-vault/pods', ofDoctor);
   const [repair] = shellBlocksOf('how-to/troubleshooting', 'Repair the controllers');
   await assert.rejects(user.follows(repair), {
     stdout: /^waiting +0\/1 +Pending.*\/waiting +it has not started/ms,
   });
   const [doctor] = shellBlocksOf('reference/doctor', 'Doctor');
-  await assert.rejects(user.follows(doctor), { stdout: /\/waiting +it has not started/ });
+  const { stdout } = await user.follows(doctor).then(assert.fail, (error) => error);
+  assert.match(stdout, /\/waiting +it has not started/);
+  assert.doesNotMatch(stdout, /no-controller/);
 });
 
 test("the manual's command restarts the chart's controllers", async () => {

@@ -26,6 +26,8 @@ const LIST_MS = 60_000;
 export const USUAL_SELECTOR = 'app=kubernetes-vault';
 /** The chart adds this label if its values, or its alias as a subchart, have changed the usual one. */
 const SPARE_SELECTOR = 'boostport.com/app=kubernetes-vault';
+const NAME_LABEL = 'app.kubernetes.io/name';
+const DOCTOR_NAME = 'kubernetes-vault-doctor';
 const RELEASE_LABEL = 'app.kubernetes.io/instance';
 const COMMANDS = {
   status: {
@@ -138,7 +140,9 @@ export class ControllerFinder {
       throw new SearchError('failed', `cannot look for the controllers: ${error.message}`);
     });
     const { items }: List<Pod> = fieldsIn(json);
-    return (items ?? []).map(controllerPod);
+    // The doctor's pod has the controllers' labels, so that the same NetworkPolicies apply to it.
+    const isDoctor = ({ metadata }: Pod) => metadata?.labels?.[NAME_LABEL] === DOCTOR_NAME;
+    return (items ?? []).filter((pod) => !isDoctor(pod)).map(controllerPod);
   }
 
   #mayNotList(): Error {
