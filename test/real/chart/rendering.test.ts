@@ -141,6 +141,12 @@ test('another configuration changes the pods, and the same one does not', async 
   const before = await checksum();
   assert.equal(await checksum('--set', 'logLevel=debug'), before);
   assert.notEqual(await checksum('--set', 'config.vault.wrappingTTL=2m'), before);
+  const withCa = (body: string) =>
+    checksum(
+      '--set',
+      `vault.ca.pem=-----BEGIN CERTIFICATE-----\n${body}\n-----END CERTIFICATE-----`,
+    );
+  assert.notEqual(await withCa('AAAA'), await withCa('BBBB'));
 });
 
 test("the controllers get the pods' Vault address, which the kubelet must not expand", async () => {

@@ -21,7 +21,8 @@ spec:
     metadata:
       annotations:
         # A changed configuration causes a rolling update.
-        checksum/config: {{ print (include "kubernetes-vault.config" .) (get .Values.podAnnotations "checksum/config") | sha256sum }}
+        {{- /* The controllers would load a new CA by themselves, but only a new pod shows Helm that it works. */}}
+        checksum/config: {{ print (include "kubernetes-vault.config" .) (default "" .Values.vault.ca.pem) (get .Values.podAnnotations "checksum/config") | sha256sum }}
         kubectl.kubernetes.io/default-container: {{ dig "kubectl.kubernetes.io/default-container" "kubernetes-vault" .Values.podAnnotations | toYaml }}
         {{- with omit .Values.podAnnotations "checksum/config" "kubectl.kubernetes.io/default-container" }}
         {{- toYaml . | nindent 8 }}
