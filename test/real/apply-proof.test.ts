@@ -105,7 +105,18 @@ test('neither a mistyped address nor that of another Vault reaches the pods, but
   assert.equal(await addressOfPods(), 'vault');
   assert.equal((await statuses()).length, 2);
 
-  assert.equal((await moveTo('moved')).code, 0);
+  const { output } = await moveTo('moved');
+  assert.match(output, /Running pods keep using Vault at http:..vault:8200.* is ready/s);
+  await user.types(
+    /kubectl -n NAMESPACE .*/.exec(output)?.[0].replace('NAMESPACE', NAME) ?? 'false',
+  );
+  assert.equal(await addressOfPods(), 'moved');
+});
+
+test("a mistyped address that only the apps get doesn't reach them either", async () => {
+  user.folder.write('values.own.yaml', 'injection: { env: { VAULT_ADDR: "http://typo:8200" } }\n');
+  const { output } = await user.applies();
+  assert.match(output, /vault.reachable.*from injection.env.VAULT_ADDR.*Nothing was changed/s);
   assert.equal(await addressOfPods(), 'moved');
 });
 

@@ -146,8 +146,9 @@ test('an interrupted run lets Helm end first', async () => {
     'instead',
     `trap 'echo canceled >>helm.log; exit 1' TERM; kill -INT $PPID; while :; do :; done`,
   );
-  const { code, helm: calls } = await user.applies();
+  const { code, output, helm: calls } = await user.applies();
   await user.types('rm instead');
+  assert.match(output, /interrupted, .* run the same command again/);
   assert.deepEqual([code, calls.at(-1)], [130, 'canceled']);
   assert.equal(await user.types('kubectl get leases -o name'), '');
 });

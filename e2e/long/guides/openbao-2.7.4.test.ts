@@ -81,6 +81,26 @@ describe('a first installation', { skip }, () => {
     assert.match(printed, READY);
     await second.serves('first');
   });
+
+  test('an address and a CA that only the apps get are tried too', async (t) => {
+    const address = (await reader.typed('echo $VAULT_ADDR')).trim();
+    const apply = async (VAULT_ADDR: string, pem: string) => {
+      reader.writes(
+        'values.own.yaml',
+        JSON.stringify({ injection: { env: { VAULT_ADDR }, ca: { pem } } }),
+      );
+      return await reader.typed(`${APPLY} 2>&1 || true`);
+    };
+    const [right, wrong] = [await reader.typed('cat $VAULT_CACERT'), (await createTestCa()).caPem];
+    const refusal = await apply(address, wrong);
+    t.diagnostic(refusal);
+    assert.match(refusal, /vault\.certificate.*Nothing was changed/s);
+    assert.match(
+      await apply('http://127.0.0.1:1', right),
+      /vault\.reachable.*Nothing was changed/s,
+    );
+    assert.match(await apply(address, right), READY);
+  });
 });
 
 describe('an upgrade from the last release', { skip }, () => {

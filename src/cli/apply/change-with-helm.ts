@@ -29,7 +29,7 @@ export async function changeWithHelm({
   cleanup,
 }: HelmRun): Promise<Outcome> {
   const { release, flags, progress } = installer;
-  const { plan } = planned.situation;
+  const { plan, run } = planned.situation;
   const { controllers, values } = preview.rendering;
   const timeoutMs = parseGoDuration(flags.timeout ?? '') || TIMEOUT_MS;
   const deps = { ...installer, namespace: plan.namespace, timeoutMs };
@@ -38,7 +38,8 @@ export async function changeWithHelm({
     !release.current?.hasWorked || changesConnection(release.current.values, values);
   const isFile = (step: Step) => step.some((change) => 'file' in change);
 
-  const isLoginUntried = doctor && isNewConnection && (await tryToReach(doctor, deps));
+  const isLoginUntried =
+    doctor && isNewConnection && (await tryToReach(doctor, preview.rendering, run, deps));
   await make(planned.steps.filter((step) => !isFile(step)));
   if (isLoginUntried) await tryToLogIn(doctor, deps);
   await lock.requireHeld();

@@ -6,8 +6,12 @@ import type { Fields } from '../../shared/base/json.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { Refusal, Stop } from '../common/configure/refusal.ts';
+import type { Run } from '../common/configure/situation.ts';
+import { valueAt } from '../common/configure/values-files.ts';
 import type { Finding } from '../common/findings/report.ts';
 import type { DoctorDeps, DoctorPod, DoctorResult } from './doctor-pod.ts';
+import { OF_PODS, withPodsConnection } from './pods-connection.ts';
+import type { Rendering } from './rendering.ts';
 import { changedKeys } from './review.ts';
 
 /** The values that decide which Vault the controllers reach, and how. `extraEnv` can name a proxy. */
@@ -16,26 +20,57 @@ const OF_CONNECTION = /^(?:vault|config\.vault|extraEnv)(?:\.|$)/;
 const REACHING = ['vault.reachable', 'vault.certificate', 'vault.sealed'];
 const LOGIN = 'vault.token';
 
+const FOR_CONTROLLERS = [
+  'Check pod-vault-addr, pod-vault-cacert and pod-vault-server-name in the access file. Their defaults are your VAULT_ADDR, VAULT_CACERT and VAULT_TLS_SERVER_NAME.',
+  'If they are right, check that no NetworkPolicy or firewall blocks that address (docs/start/install.md#special-cases).',
+];
+const FOR_LOGIN = [
+  'Check that pod-vault-addr in the access file leads to the same Vault as your VAULT_ADDR, and not to another one.',
+];
+
 export function changesConnection(before: Fields, after: Fields): boolean {
-  return changedKeys(before, after).some((key) => OF_CONNECTION.test(key));
+  return changedKeys(before, after).some((key) => OF_CONNECTION.test(key) || OF_PODS.includes(key));
 }
 
 /**
  * Comes before any change. Returns whether the login remains to be tried, because it may need this run's changes in Vault.
  * @throws Stop
  */
-export async function tryToReach(doctor: DoctorPod, deps: DoctorDeps): Promise<boolean> {
+export async function tryToReach(
+  doctor: DoctorPod,
+  rendering: Rendering,
+  run: Run,
+  deps: DoctorDeps,
+): Promise<boolean> {
   deps.progress('trying the connection to Vault from a pod');
   const isNewNamespace = await createNamespace(deps.client, deps.namespace);
   const result = await doctor.run('planned');
-  const problems = problemsIn(result, REACHING);
+  const ofControllers = problemsIn(result, REACHING, FOR_CONTROLLERS);
+  const problems =
+    ofControllers.length > 0 ? ofControllers : await problemsOfPods(doctor, rendering, run);
   if (problems.length === 0)
-    return problemsIn(result, [LOGIN]).length > 0 && (await doctor.hasAccount());
+    return problemsIn(result, [LOGIN], FOR_LOGIN).length > 0 && (await doctor.hasAccount());
   if (!isNewNamespace) throw new Refusal(...problems);
   throw new Stop(
     ...problems,
     `Nothing was changed, except that the empty namespace ${deps.namespace} now exists.`,
   );
+}
+
+/** Unlike the controllers' trial, this one can be wrong, because it doesn't run in an app's namespace. So a flag skips it. */
+async function problemsOfPods(
+  doctor: DoctorPod,
+  { controllers, values }: Rendering,
+  run: Run,
+): Promise<string[]> {
+  const asPods = controllers && withPodsConnection(controllers, values);
+  if (asPods === undefined || (run.asGiven !== true && run.asGiven?.includes('settings')))
+    return [];
+  const keys = OF_PODS.filter((key) => valueAt(values, key)).join(' and ');
+  return problemsIn(await doctor.run('planned', asPods), REACHING, [
+    `Apps would get that connection from ${keys}. Correct that in values.own.yaml.`,
+    `If it works only in the apps' own pods, run: ${run.thisRun} --as-given=settings`,
+  ]);
 }
 
 /**
@@ -44,7 +79,7 @@ export async function tryToReach(doctor: DoctorPod, deps: DoctorDeps): Promise<b
  */
 export async function tryToLogIn(doctor: DoctorPod, { progress }: DoctorDeps): Promise<void> {
   progress("trying the controllers' login from a pod");
-  const problems = problemsIn(await doctor.run('planned'), [...REACHING, LOGIN]);
+  const problems = problemsIn(await doctor.run('planned'), [...REACHING, LOGIN], FOR_LOGIN);
   if (problems.length > 0)
     throw new Stop(
       ...problems,
@@ -52,7 +87,11 @@ export async function tryToLogIn(doctor: DoctorPod, { progress }: DoctorDeps): P
     );
 }
 
-function problemsIn(result: DoctorResult, checks: readonly string[]): string[] {
+function problemsIn(
+  result: DoctorResult,
+  checks: readonly string[],
+  advice: readonly string[],
+): string[] {
   if ('problem' in result) {
     return [
       'Cannot try the connection to Vault, because the pod for that has not run:',
@@ -69,10 +108,9 @@ function problemsIn(result: DoctorResult, checks: readonly string[]): string[] {
   const unproven = failed.length > 0 ? failed : withResult('skipped');
   if (unproven.length === 0) return [];
   return [
-    "A pod with the controllers' new settings cannot use Vault:",
+    'A pod with the new settings cannot use Vault:',
     ...unproven.map(({ check, reason }) => `  ${check}: ${reason}`),
-    'Check pod-vault-addr, pod-vault-cacert and pod-vault-server-name in the access file. Their defaults are your VAULT_ADDR, VAULT_CACERT and VAULT_TLS_SERVER_NAME.',
-    'If they are right, check that no NetworkPolicy or firewall blocks that address (docs/start/install.md#special-cases).',
+    ...advice,
   ];
 }
 

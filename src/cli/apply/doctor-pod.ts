@@ -57,12 +57,12 @@ export class DoctorPod implements AsyncDisposable {
     this.#deps = deps;
   }
 
-  async run(subject: Subject): Promise<DoctorResult> {
+  async run(subject: Subject, controllers = this.#controllers): Promise<DoctorResult> {
     const name = `${this.#controllers.doctor.metadata?.name}-${randomUUID().slice(0, 5)}`;
     this.#hasObjects = true;
     try {
       const hasAccount = subject === 'installed' || (await this.hasAccount());
-      for (const [kind, object] of objectsFor(this.#controllers, { subject, name, hasAccount }))
+      for (const [kind, object] of objectsFor(controllers, { subject, name, hasAccount }))
         await this.#create(kind, object);
       return await this.#resultOf(name);
     } catch (error) {

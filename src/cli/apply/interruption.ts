@@ -8,6 +8,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
  */
 export async function withCleanup<T>(
   work: (cleanup: AsyncDisposableStack) => Promise<T>,
+  onInterruption: () => void,
 ): Promise<T> {
   const interruption = Promise.withResolvers<never>();
   let received: NodeJS.Signals | undefined;
@@ -17,6 +18,8 @@ export async function withCleanup<T>(
   const onSignal = (signal: NodeJS.Signals) => {
     // A terminal that closes can send SIGHUP twice, through the shell and through the kernel.
     if (received !== undefined && signal !== 'SIGHUP') return endBy(signal);
+    // After SIGHUP, there is no terminal left to write to.
+    if (signal !== 'SIGHUP') onInterruption();
     received ??= signal;
     interruption.reject(new Error(`interrupted by ${signal}`));
   };

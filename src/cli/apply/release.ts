@@ -94,7 +94,7 @@ const OF_SUBCHART = /^# Source: [^/\n]+\/charts\//m;
 function refuseLocked(helm: Helm, name: string, status: string, earlier: Fields): never {
   throw new Refusal(
     `The Helm release ${name} is in the state ${status}. If another Helm command is still running, wait for it.`,
-    'Otherwise, that command was killed. Unlock the release with this command, and then try again:',
+    `Otherwise, that command was killed. ${status === 'uninstalling' ? 'Finish the uninstall, which removes the controllers' : 'Unlock the release'}, and then try again:`,
     helm.advice(
       status === 'uninstalling'
         ? `uninstall ${name}`

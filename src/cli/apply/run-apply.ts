@@ -40,7 +40,10 @@ interface ApplyDeps extends PlanDeps {
 /** Returns the exit code. */
 export async function runApply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
   try {
-    return await withCleanup((cleanup) => apply(command, deps, cleanup));
+    return await withCleanup(
+      (cleanup) => apply(command, deps, cleanup),
+      () => deps.complain(INTERRUPTED),
+    );
   } catch (error) {
     return reportFailure(error, deps.complain);
   }
@@ -123,6 +126,8 @@ async function apply(
 
 const NOT_FOR_TERRAFORM =
   'the access file has "output: terraform", and apply would configure Vault by itself. Follow docs/how-to/terraform.md instead';
+const INTERRUPTED =
+  'kubernetes-vault: interrupted, so the changes may be incomplete or untried. To finish, run the same command again\n';
 const RELEASE_CHANGED =
   'The Helm release has changed while the question waited. Run the same command again.';
 

@@ -1,6 +1,7 @@
 /** Notices a run that is aimed at the wrong Vault or cluster, as after a change of VAULT_ADDR or of the context. */
 import { isDeepStrictEqual } from 'node:util';
 import { text } from '../../../shared/base/json.ts';
+import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { clusterMark } from '../access/marks.ts';
 import type { SetupPlan } from '../access/plan.ts';
 import { sameAddress } from '../caller/server.ts';
@@ -42,6 +43,16 @@ export function destinationObjections(situation: Situation): Objection[] {
     ...(moved.length > 0 ? moved : emptyVault(situation)),
     ...(renamed.length > 0 ? renamed : secondName(situation)),
     ...untrustedVault(situation),
+  ];
+}
+
+/** A pod's address and Vault namespace are in its spec. */
+export function movedPodsNotes(plan: SetupPlan): string[] {
+  const before = installedHere(plan);
+  if (plan.hasNeverWorked || otherVault(plan, [before]).length === 0) return [];
+  return [
+    `Running pods keep using Vault at ${before?.address} until they are replaced. Once new pods get the new address, restart the apps that get secrets from Vault. This restarts a whole namespace:`,
+    `  kubectl${choiceFlags(plan.cluster.choice ?? {})} -n NAMESPACE rollout restart deployments,statefulsets,daemonsets`,
   ];
 }
 
@@ -92,7 +103,8 @@ function otherVault(
     "This run would point the cluster's pods at another Vault.",
     `  now:   ${describe(known[0])}`,
     `  after: ${describe({ address: vault.addressForPods, vaultNamespace: vault.namespace })}`,
-    CHECK_VAULT,
+    `${CHECK_VAULT} Also check pod-vault-addr in the access file.`,
+    "For a move, first copy the apps' secrets to that Vault, because new pods wait for a secret that is missing.",
   ];
   return [{ risk: 'vault', lines }];
 }

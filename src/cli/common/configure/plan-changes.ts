@@ -3,7 +3,7 @@ import { namesInVault, type SetupPlan } from '../access/plan.ts';
 import type { AdminSession } from '../caller/admin-session.ts';
 import type { Change, Step } from './change.ts';
 import { refuseHiddenValues } from './decided-values.ts';
-import { destinationObjections } from './destination.ts';
+import { destinationObjections, movedPodsNotes } from './destination.ts';
 import { cannotFetch, fetchesKeys } from './discovery.ts';
 import { type Engines, engineOf, hasVersions, withEngines } from './engines.ts';
 import { folderWarnings, refuseFolderInUse, refuseNewOverlap } from './folders.ts';
@@ -116,6 +116,7 @@ function stepsFor(situation: Situation, { change: keys, notes: notesOnKeys }: Ke
       ...(hasVersions(vault.engines, plan) ? [] : [noteOnVersion]),
       ...roles.notes,
       ...notesOnKeys,
+      ...movedPodsNotes(plan),
       ...formerReleaseNotes(plan),
     ],
     warnings: [
