@@ -11,11 +11,21 @@ import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { createTestCa } from '../../../test/support/real/test-ca.ts';
 import { withFormerRoleRule } from '../../../test/support/stored.ts';
 import { importImages } from '../../cluster/import-images.ts';
-import { ACCESS_FILE, INSTALL_COMMANDS } from '../../headlines/installation.ts';
+import { enforceNetworkPolicies } from '../../cluster/network-policies.ts';
+import { ACCESS_FILE, DENY_ALL, INSTALL_COMMANDS } from '../../headlines/installation.ts';
+import { CONTROLLERS } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { Reader } from '../../support/reader.ts';
-import { APPLY, existingVault, pushImages, tagImages, uninstall } from '../../support/shop.ts';
+import {
+  APPLY,
+  existingVault,
+  guide,
+  pushImages,
+  tagImages,
+  uninstall,
+} from '../../support/shop.ts';
 import { TeamApp } from '../../support/team-app.ts';
 import { deleteNamespaces } from '../../support/users.ts';
 import { vaultLikeOpenBao274 } from '../../support/vault-proxy.ts';
@@ -38,7 +48,10 @@ function newUser(...namespaces: string[]) {
   });
   after(async () => {
     await using _ = running;
-    await Promise.all([uninstall(reader), deleteNamespaces(...namespaces)]);
+    await Promise.all([
+      uninstall(reader),
+      namespaces.length > 0 && deleteNamespaces(...namespaces),
+    ]);
   });
   return { reader, apps: namespaces.map((name) => new TeamApp(reader, name)) };
 }
@@ -100,6 +113,22 @@ describe('a first installation', { skip }, () => {
       /vault\.reachable.*Nothing was changed/s,
     );
     assert.match(await apply(address, right), READY);
+  });
+});
+
+describe('a first installation in a namespace that denies all traffic', { skip }, () => {
+  const { reader } = newUser();
+
+  test("is refused before Vault changes, and works with the guide's NetworkPolicy", async (t) => {
+    await using enforcer = await enforceNetworkPolicies();
+    await kubectl('create', 'namespace', CONTROLLERS);
+    await applyObjects(DENY_ALL);
+    await enforcer.sync();
+    const refusal = await reader.typed(`! ${APPLY} 2>&1`);
+    t.diagnostic(refusal);
+    assert.match(refusal, /vault\.reachable.*NetworkPolicy.*Nothing was changed/s);
+    await reader.types(guide('start/install', 'New namespaces deny outgoing traffic'));
+    assert.match(await reader.typed(INSTALL), READY);
   });
 });
 
