@@ -118,10 +118,13 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
   });
 
   test('if the new controllers are not ready, the message has their reason and the way back', async (t) => {
-    reader.writes('values.own.yaml', 'replicas: 1\nnodeSelector: { pool: missing }\n');
+    // The pods of the upgrade check ignore this affinity.
+    const term = { topologyKey: 'zone', labelSelector: { matchLabels: { app: 'missing' } } };
+    const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
+    reader.writes('values.own.yaml', JSON.stringify({ replicas: 1, affinity: { podAffinity } }));
     const printed = await failedApply('--timeout=40s');
     t.diagnostic(printed);
-    assert.match(printed, /is not ready: .*didn't match Pod's node affinity/);
+    assert.match(printed, /is not ready: .*didn't match pod affinity/);
     await reader.typed(commandIn(printed, 'rollback'));
     assert.deepEqual(await imagesInUse(), installed);
     await readyControllers(1);
