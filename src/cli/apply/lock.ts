@@ -121,10 +121,10 @@ export class RunLock implements AsyncDisposable {
       metadata: { name: NAME },
       spec,
     };
-    return (
-      (await this.#send('POST', lease).catch(ignoreRace)) ??
-      (await this.#send('GET').catch(ignoreRace))
-    );
+    return await this.#send('POST', lease).catch((error: unknown) => {
+      if (asKubeError(error).kind !== 'conflict') throw error;
+      return this.#send('GET').catch(ignoreRace);
+    });
   }
 
   #renew(): Promise<Lease> {
