@@ -100,11 +100,13 @@ export class RunLock implements AsyncDisposable {
       if (clock.now() - seen.at >= ABANDONED_AFTER_MS) {
         const { uid, resourceVersion } = metadata ?? {};
         await this.#send('DELETE', { preconditions: { uid, resourceVersion } }).catch(ignoreRace);
-      } else if (clock.now() - start >= MAX_WAIT_MS) {
+      }
+      if (clock.now() - start >= MAX_WAIT_MS) {
         throw new Refusal(
           `After ${formatDuration(MAX_WAIT_MS)}, ${other} is still changing this cluster, or waiting for an answer to its question. Try again when it has ended.`,
         );
-      } else await pause(clock, LOOK_EVERY_MS);
+      }
+      await pause(clock, LOOK_EVERY_MS);
     }
   }
 
