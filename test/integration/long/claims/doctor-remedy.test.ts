@@ -31,7 +31,11 @@ const ANSWER = JSON.stringify({
   resources: [{ name: 'mutatingadmissionpolicies' }],
   items: [],
 });
-const apiServer = createServer((_, response) => response.end(ANSWER)).listen(0, '127.0.0.1');
+const apiServer = createServer((request, response) => {
+  // `apply` creates a Lease, and gets it back.
+  if (request.method === 'POST') request.pipe(response);
+  else response.end(ANSWER);
+}).listen(0, '127.0.0.1');
 await once(apiServer, 'listening');
 after(() => apiServer.close());
 

@@ -56,7 +56,7 @@ test('a copy of the keys gives way to discovery, an administrator’s jwks_url i
   const administrator = new Administrator(vault);
   await administrator.setsUp({ ...plan, copyKeys: true });
   await administrator.types(
-    adviceIn(await administrator.setsUp(plan)).replace(/^ {2}helm .*/m, ''),
+    adviceIn(await administrator.setsUp(plan)).replace(/^ {2}helm .*/gm, ''),
   );
   const jwt = state.signer.token({ namespace: 'shop', issuer });
   await write('auth/jwks-accounts/login', { role: 'role-id', jwt });
