@@ -174,6 +174,8 @@ async function sendAfter(
   const index = request.index ?? marker.index;
   const answer = await vault.send({ ...request, index }, options).catch(vaultFailure);
   if (isVaultError(answer) && answer.retryable) throw showsLag(answer) ? lagError(answer) : answer;
+  // Only a write succeeds with an empty answer, and every standby forwards writes.
+  if (answer === '') return answer;
   // Without an index, only the standbys of OpenBao 2.5 and 2.6 answer by themselves. The check usually takes the
   // connection that has just become free, and so reaches the same node. That is the best that those versions allow.
   const lag = marker.index === undefined ? await checkForMarker(vault, marker, options) : undefined;

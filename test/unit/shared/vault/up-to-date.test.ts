@@ -23,6 +23,7 @@ function setUp(index?: string) {
   const vault: VaultClient = {
     async send(request, options) {
       requests.push(request);
+      if (request.method === 'DELETE') return '';
       const [status = 200, error] = refusals.get(request.path) ?? [];
       if (index) options?.onIndex?.(`${index}-${requests.length}`);
       const body = JSON.stringify(error ? { errors: [error] } : { wrap_info: { token: 'marker' } });
@@ -62,6 +63,13 @@ test('a standby gets 3 s to catch up', async () => {
   await assert.rejects(open(), LAGS);
   clock.callAt(clock.now() + 2_900, () => refusals.clear());
   await open();
+});
+
+test('without an index, a write that returns nothing needs no check', async () => {
+  const { requests, open } = setUp();
+  const client = await open();
+  await client.send({ name: 'delete', method: 'DELETE', path: 'delete' });
+  assert.equal(requests.at(-1)?.path, 'delete');
 });
 
 test('without an index, a refusal counts only if the node has the marker', async () => {
