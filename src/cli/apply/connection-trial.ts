@@ -5,7 +5,7 @@
 import type { Fields } from '../../shared/base/json.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
-import { Refusal, Stop } from '../common/configure/refusal.ts';
+import { namesRisk, Refusal, Stop } from '../common/configure/refusal.ts';
 import type { Run } from '../common/configure/situation.ts';
 import { valueAt } from '../common/configure/values-files.ts';
 import type { Finding } from '../common/findings/report.ts';
@@ -64,8 +64,7 @@ async function problemsOfPods(
   run: Run,
 ): Promise<string[]> {
   const asPods = controllers && withPodsConnection(controllers, values);
-  if (asPods === undefined || (run.asGiven !== true && run.asGiven?.includes('settings')))
-    return [];
+  if (asPods === undefined || namesRisk(run.asGiven, 'settings')) return [];
   const keys = OF_PODS.filter((key) => valueAt(values, key)).join(' and ');
   return problemsIn(await doctor.run('planned', asPods), REACHING, [
     `Apps would get that connection from ${keys}. Correct that in values.own.yaml.`,

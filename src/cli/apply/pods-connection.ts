@@ -1,5 +1,6 @@
 /** The user's own values can give the apps' pods another way to Vault than the controllers have. */
 import { type Fields, fields, text } from '../../shared/base/json.ts';
+import { CONFIG_FILE } from '../common/configure/installation.ts';
 import { parseValues, valueAt } from '../common/configure/values-files.ts';
 import type { Controllers } from './rendering.ts';
 
@@ -10,7 +11,6 @@ export const OF_PODS = [
   'injection.ca.pem',
 ];
 
-const CONFIG_FILE = 'kubernetes-vault.yml';
 const CA_FILE = 'pods-ca.crt';
 
 /** Returns the controllers as if they had the pods' connection, or undefined if the pods have none that a trial could use. */

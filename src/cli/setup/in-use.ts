@@ -6,7 +6,7 @@ import { time } from '../../shared/base/json.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { namesInVault, type SetupPlan } from '../common/access/plan.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
-import { Refusal } from '../common/configure/refusal.ts';
+import { namesRisk, Refusal } from '../common/configure/refusal.ts';
 import type { Run } from '../common/configure/situation.ts';
 import { ignoreDenial } from '../common/configure/vault-state.ts';
 
@@ -63,7 +63,7 @@ function ignoreEndedLease(error: unknown): undefined {
 }
 
 function stillInstalled({ installed, cluster }: SetupPlan, run: Run): Refusal | undefined {
-  const usesOtherVault = run.asGiven !== true && run.asGiven?.includes('vault');
+  const usesOtherVault = namesRisk(run.asGiven, 'vault');
   if (installed?.cluster !== cluster.name || usesOtherVault) return undefined;
   return new Refusal(
     `When this script was printed, the controllers were still installed in the namespace ${installed.namespace}. Without these mounts, no new pod would get its secrets.`,

@@ -13,6 +13,8 @@ export interface Installation {
 }
 
 const APP = 'kubernetes-vault';
+/** The key of the configuration in the controllers' ConfigMap. */
+export const CONFIG_FILE = 'kubernetes-vault.yml';
 
 type OnError = (error: unknown) => undefined;
 
@@ -95,7 +97,7 @@ async function readSettings(
     path: `/api/v1/namespaces/${namespace}/configmaps/${name}`,
   };
   const configMap = await client.json<ConfigMap>(request).catch(onError);
-  const config = parseValues(configMap?.data?.['kubernetes-vault.yml'] ?? '');
+  const config = parseValues(configMap?.data?.[CONFIG_FILE] ?? '');
   const setting = (key: string) => text(valueAt(config, key)) || undefined;
   const [address, vaultNamespace] = [setting('vault.addr'), setting('vault.namespace')];
   // Only the controllers know the value of an environment variable.

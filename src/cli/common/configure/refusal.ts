@@ -36,6 +36,11 @@ export type Risk = (typeof RISKS)[number];
 /** `true` stands for the flag without a value. */
 export type AsGiven = true | readonly Risk[];
 
+/** The flag without a value doesn't count here. */
+export function namesRisk(asGiven: AsGiven | undefined, risk: Risk): boolean {
+  return asGiven !== true && (asGiven ?? []).includes(risk);
+}
+
 /** The flag without a value accepts one of these, if the run has no other. */
 const WITHOUT_VALUE: readonly Risk[] = ['vault', 'name', 'settings'];
 
