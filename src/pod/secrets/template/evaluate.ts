@@ -1,6 +1,7 @@
 import { Budget } from './budget.ts';
 import { print } from './format.ts';
 import { checkLength, functions, loop } from './functions.ts';
+import type { GapTracker, Lacking } from './gaps.ts';
 import type { Block, Command, Node, Operand, Pipe } from './parse.ts';
 import {
   fromByteString,
@@ -22,7 +23,11 @@ import { Variables } from './variables.ts';
 type CallExternal = (name: string, args: readonly Value[]) => Value;
 type NamedOperand = Extract<Operand, { name: string }>;
 type Jump = 'break' | 'continue' | undefined;
-type Held = { readonly value: Value; readonly size: number };
+type Held = {
+  readonly value: Value;
+  readonly size: number;
+  readonly lacking?: Lacking | undefined;
+};
 
 /** These functions accept a missing field, so that a template can test for it. `and` and `or` accept one too. */
 const ACCEPTS_MISSING = new Set(['not', 'eq', 'ne', 'sprig_default', 'get']);
@@ -52,8 +57,9 @@ export function evaluateTemplate(
   nodes: readonly Node[],
   callExternal: CallExternal,
   noValue?: string,
+  gaps?: GapTracker,
 ): string {
-  const evaluation = new Evaluation(callExternal, noValue);
+  const evaluation = new Evaluation(callExternal, noValue, gaps);
   evaluation.run(nodes, TOP_LEVEL_DOT);
   return evaluation.output;
 }
@@ -66,13 +72,15 @@ class Evaluation {
     this.#bytesInVariables -= size;
   });
   readonly #noValue: string | undefined;
+  readonly #gaps: GapTracker | undefined;
   #bytesInVariables = 0;
   /** The size of the pipelines' results that a call or a block is still going to use. */
   #bytesInResults = 0;
 
-  constructor(callExternal: CallExternal, noValue: string | undefined) {
+  constructor(callExternal: CallExternal, noValue: string | undefined, gaps?: GapTracker) {
     this.#callExternal = callExternal;
     this.#noValue = noValue;
+    this.#gaps = gaps;
     this.#variables.declare('$', { value: TOP_LEVEL_DOT, size: 0 });
   }
 
@@ -85,6 +93,7 @@ class Evaluation {
     for (const node of nodes) {
       if (!('text' in node || 'pipe' in node)) return node.kind;
       let jump: Jump;
+      this.#gaps?.beginAction();
       if (node.kind === 'text') this.#write(node.text);
       else if (node.kind === 'print') this.#print(node.pipe, dot);
       else {
@@ -110,6 +119,7 @@ class Evaluation {
     const standIn = value === null || value instanceof Missing ? this.#noValue : undefined;
     const text =
       standIn ?? inCall('print', pipe.offset, () => print(requireValue(value, pipe.offset)));
+    this.#gaps?.prints(standIn !== undefined);
     this.#write(text, pipe.offset);
   }
 
@@ -130,6 +140,7 @@ class Evaluation {
     const [first, second] = pipe.variables;
     for (const [position, value] of items.entries()) {
       this.#budget.countStep(pipe.offset);
+      this.#gaps?.beginAction();
       const key = typeof position === 'number' ? BigInt(position) : position;
       const jump = this.#variables.inBlock(() => {
         if (first !== undefined) this.#setVariable(pipe, first, second === undefined ? value : key);
@@ -154,7 +165,7 @@ class Evaluation {
 
   /** With `=` (`assigns` is true), this updates the innermost variable of that name. With `:=`, it declares one. */
   #setVariable({ assigns }: Pipe, name: string, value: Value): void {
-    const held = { value, size: this.#budget.sizeOf(value) };
+    const held = { value, size: this.#budget.sizeOf(value), lacking: this.#gaps?.lacking };
     this.#bytesInVariables += held.size;
     if (assigns) this.#variables.assign(name, held);
     else this.#variables.declare(name, held);
@@ -188,8 +199,11 @@ class Evaluation {
     piped?: Value,
   ): Value {
     this.#budget.countStep(offset, fields.length);
-    if (name === 'and' || name === 'or')
-      return this.#shortCircuit(name === 'or', operands, dot, piped);
+    if (name === 'and' || name === 'or') {
+      const deciding = this.#shortCircuit(name === 'or', operands, dot, piped);
+      this.#gaps?.called(name, [], deciding);
+      return deciding;
+    }
     const values = operands.map((operand) => {
       const value = this.#operand(operand, dot);
       return ACCEPTS_MISSING.has(name) ? value : requireField(value, operand.offset);
@@ -205,7 +219,8 @@ class Evaluation {
       checkLength([returned]);
       return returned;
     });
-    return accessFields(result, fields, offset);
+    this.#gaps?.called(name, values, result);
+    return accessFields(result, fields, offset, this.#gaps);
   }
 
   /** Evaluates `and` or `or`. Both return the first operand that decides the result, and skip the remaining ones. */
@@ -224,15 +239,20 @@ class Evaluation {
     if (operand.kind === 'function') return this.#call(operand, [], dot);
     const term = this.#term(operand, dot);
     if (term === TOP_LEVEL_DOT) throw new TemplateProblem(TOP_LEVEL_DOT.reason(), operand.offset);
-    return accessFields(term, operand.fields, operand.offset);
+    return accessFields(term, operand.fields, operand.offset, this.#gaps);
   }
 
   /** Evaluates an operand without its field accesses, such as the `$x` of `$x.a.b`. */
   #term(operand: Operand, dot: Value): Value {
     if (operand.kind === 'dot') return dot;
     if (operand.kind === 'value') return operand.value;
-    if (operand.kind === 'pipe') return this.#pipe(operand.pipe, dot);
-    return this.#variables.get(operand.name)?.value ?? null;
+    if (operand.kind === 'pipe') {
+      const evaluate = () => this.#pipe(operand.pipe, dot);
+      return this.#gaps ? this.#gaps.inParentheses(evaluate) : evaluate();
+    }
+    const held = this.#variables.get(operand.name);
+    if (held?.lacking) this.#gaps?.uses(held.lacking);
+    return held?.value ?? null;
   }
 }
 
@@ -247,13 +267,19 @@ function affectsWhatFollows(part: Node | Operand): boolean {
   return 'pipe' in part ? part.pipe.assigns : part.kind === 'break' || part.kind === 'continue';
 }
 
-function accessFields(value: Value, names: readonly string[], offset: number): Value {
+function accessFields(
+  value: Value,
+  names: readonly string[],
+  offset: number,
+  gaps?: GapTracker,
+): Value {
   return names.reduce((parent, name) => {
     if (isUnknown(parent)) return UNKNOWN;
     const map = requireValue(parent, offset);
     if (!isMap(map))
       throw new TemplateProblem(`${kindOf(map)} has no field ${fromByteString(name)}`, offset);
     const field = map.get(name);
+    gaps?.lookedUp(name, field);
     if (field !== undefined) return field;
     const missing = new Missing(
       () => `there is no field ${fromByteString(name)} here${suggestField(name, map)}`,

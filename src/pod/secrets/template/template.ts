@@ -10,6 +10,7 @@ import {
   slashOf,
 } from '../read/request.ts';
 import { evaluateTemplate, UNREAD_SECRET } from './evaluate.ts';
+import { type Gap, GapTracker } from './gaps.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
 import { includes } from './search.ts';
@@ -48,6 +49,8 @@ export interface Template {
   readonly folder?: string | undefined;
   /** What to print for a null or a missing field, which is otherwise an error. */
   readonly noValue?: string | undefined;
+  /** Is called after a rendering, for each null or missing field that it has printed. */
+  readonly onGap?: (gap: Gap) => void;
 }
 
 /** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
@@ -109,14 +112,14 @@ export function parseTemplate(
  * @throws TemplateError, and whatever `read` throws
  */
 export async function renderTemplate(
-  { source, nodes, folder, noValue }: Template,
+  { source, nodes, folder, noValue, onGap }: Template,
   read: ReadSecret,
   environment: Environment = {},
   warn?: (request: SecretRequest, message: string) => void,
 ): Promise<Buffer> {
   const answers = new Map<string, StrictMap>();
   const secrets: [SecretRequest, SecretData][] = [];
-  const evaluate = (onUnread: (request: SecretRequest) => Value) => {
+  const evaluate = (onUnread: (request: SecretRequest) => Value, gaps?: GapTracker) => {
     const callExternal = (name: string, args: readonly Value[]): Value => {
       if (name !== 'secret' && name !== 'pkiCert') return readEnvironment(name, args, environment);
       const request = inFolder(requestOf(args), folder);
@@ -126,7 +129,7 @@ export async function renderTemplate(
       if (answers.size < MAX_SECRETS) return onUnread(request);
       throw new TemplateProblem(`is used for more than ${MAX_SECRETS} secrets`);
     };
-    return evaluateTemplate(nodes, callExternal, noValue);
+    return evaluateTemplate(nodes, callExternal, noValue, gaps);
   };
   const upcoming: Upcoming = (accepts) => {
     const found = new Map<string, SecretRequest>();
@@ -146,14 +149,16 @@ export async function renderTemplate(
   // evaluation starts over once that secret has been read.
   for (;;) {
     try {
+      const gaps = onGap && new GapTracker();
       // The evaluator's strings hold one byte per character, and the latin1 encoding keeps those bytes unchanged.
       const content = withPosition(
         source,
-        () => Buffer.from(evaluate(interrupt), 'latin1'),
+        () => Buffer.from(evaluate(interrupt, gaps), 'latin1'),
         secrets,
       );
       for (const [request, data] of secrets)
         if (data.wasReadAsKvV1()) warn?.(request, KV_V1_WARNING);
+      for (const gap of gaps?.found(source) ?? []) onGap?.(gap);
       return content;
     } catch (error) {
       if (!(error instanceof SecretNeededError)) throw error;
