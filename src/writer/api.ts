@@ -24,17 +24,6 @@ const ACCOUNT_REREAD_MS = 1_000;
 /** The API server's limit for a request, and so more than any Secret. */
 const MAX_ANSWER_BYTES = 3 * 1024 * 1024;
 
-const JSON_KEYS = ['.dockerconfigjson', '.dockercfg'];
-/** The keys that Kubernetes' types of Secrets require. Any other key may come from Vault, so only the log shows it. */
-const KEYS_OF_TYPES = [
-  ...JSON_KEYS,
-  'tls.crt',
-  'tls.key',
-  'username',
-  'password',
-  'ssh-privatekey',
-];
-
 export interface Patch {
   readonly type: 'apply-patch+yaml' | 'merge-patch+json';
   readonly body: object;
@@ -152,11 +141,7 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
   if (refusal === 'outage')
     throw new UnavailableError(`the API server answered ${status}: ${reason}`);
   const details = detailsOf(status, refusal, mistakes[0] ?? {});
-  const hint =
-    details.cause === 'not-json'
-      ? ': the value is not a valid JSON object; use toJSON for each value in its template'
-      : '';
-  throw new RejectedError(`the API server answered ${status}: ${reason}${hint}`, details);
+  throw new RejectedError(`the API server answered ${status}: ${reason}`, details);
 }
 
 /** Recognizes one of the causes in a Status. */
@@ -169,10 +154,5 @@ function detailsOf(
   if (refusal === 'quota-exceeded') return { cause: 'quota' };
   if (refusal === 'namespace-terminating') return { cause: 'namespace-terminating' };
   if (reason === 'FieldValueTooLong' && field === 'data') return { cause: 'too-large' };
-  const dataKey = KEYS_OF_TYPES.find((key) => field === `data[${key}]`);
-  if (dataKey === undefined) return {};
-  if (reason === 'FieldValueRequired') return { cause: 'required-key', dataKey };
-  return reason === 'FieldValueInvalid' && JSON_KEYS.includes(dataKey)
-    ? { cause: 'not-json', dataKey }
-    : {};
+  return {};
 }

@@ -5,7 +5,7 @@ import type { EntryDetails } from '../shared/wire/entry-problem.ts';
 import type { EntryCause } from '../shared/wire/problems/writer-causes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 
-type Details = Pick<EntryDetails, 'cause' | 'dataKey'>;
+type Details = Pick<EntryDetails, 'cause' | 'dataKey' | 'field'>;
 
 /** An entry's content can't be made. */
 export class EntryError extends InitError {
@@ -19,17 +19,23 @@ export class EntryError extends InitError {
   }
 }
 
-export function unusable(cause: EntryCause, text: string, dataKey?: string): EntryError {
-  return new EntryError(new InitError('secret-unusable', text), { cause, dataKey });
+export function unusable(
+  cause: EntryCause,
+  text: string,
+  dataKey?: string,
+  field?: string,
+): EntryError {
+  return new EntryError(new InitError('secret-unusable', text), { cause, dataKey, field });
 }
 
 /** Adds the details to an error from rendering one source. Any error but an InitError is a bug, and stays as it is. */
 export function inSource(error: unknown, dataKey: string | undefined): unknown {
   if (error instanceof EntryError)
     return new EntryError(error.original, { ...error.details, dataKey });
-  return error instanceof InitError
-    ? new EntryError(error, { cause: causeOf(error), dataKey })
-    : error;
+  if (!(error instanceof InitError)) return error;
+  const { cause, diagnosis } = error;
+  const field = cause instanceof TemplateError ? cause.missingName : diagnosis.mistakes?.[0]?.field;
+  return new EntryError(error, { cause: causeOf(error), dataKey, field });
 }
 
 function causeOf({ cause, diagnosis }: InitError): EntryCause | undefined {

@@ -9,6 +9,7 @@ import { NO_CHANGE, type SecretChange } from '../shared/wire/secret-changes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { type Api, UnavailableError } from './api.ts';
 import { EntryProblems } from './entry-problems.ts';
+import { requireNoNewFlaw } from './flaws.ts';
 import { type Content, KeptSecret } from './kept-secret.ts';
 import type { Entry } from './list.ts';
 import type { Freshness } from './list-check.ts';
@@ -152,7 +153,10 @@ export class EntryKeeper {
     const kept = issuedAndNotDue(found, this.#deps.clock.wallClock());
     try {
       if (this.#sources instanceof InitError) throw this.#sources;
-      const content = await readEntry(deps, this.#entry, this.#sources, kept);
+      const { content, flaws } = await readEntry(deps, this.#entry, this.#sources, kept);
+      // What the writer remembers outlasts an edit and a deletion.
+      const lasts = [...found].flatMap(([secret, live]) => secret.remembered ?? live ?? []);
+      requireNoNewFlaw(content.data, flaws, lasts);
       this.problems.wasRead([...reading.reader.answers.values()]);
       this.progress.vault = reading.reader.answers.size > 0 ? 'read' : 'not-asked';
       return content;

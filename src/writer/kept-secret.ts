@@ -83,7 +83,7 @@ export class KeptSecret {
     this.#send = (patch) => api(`${namespace}/secrets/${entry.name}`, patch);
   }
 
-  /** Use it only to restore a Secret that is gone. An existing one may be newer. */
+  /** Write it only to restore a Secret that is gone. An existing one may be newer. */
   get remembered(): Content | undefined {
     return this.#remembered;
   }

@@ -17,6 +17,8 @@ export interface Note {
   /** The keys that hold a certificate, or another value that Vault would never return again. */
   readonly issued: readonly string[];
   readonly expiry: Expiry | undefined;
+  /** The flaws that the data was written with (see `idOf` in flaws.ts). Undefined if it has none. */
+  readonly flaws?: readonly string[] | undefined;
   /** The last change of the Secret's data. Undefined if no writer has recorded one. */
   readonly change?: SecretChange | undefined;
 }
@@ -29,12 +31,13 @@ export interface Expiry {
   readonly caExpiresAt?: number;
 }
 
-export function encodeNote({ entry, keyCount, kv1, issued, expiry, change }: Note): string {
+export function encodeNote({ entry, keyCount, kv1, issued, expiry, flaws, change }: Note): string {
   return JSON.stringify({
     entry,
     keyCount,
     ...(kv1.length > 0 && { kv1 }),
     ...(issued.length > 0 && { issued }),
+    flaws,
     ...(expiry && { renewAt: new Date(expiry.renewAt), expiresAt: new Date(expiry.expiresAt) }),
     ...(expiry?.caExpiresAt && { caExpiresAt: new Date(expiry.caExpiresAt) }),
     ...(change && { [change.isNew ? 'createdAt' : 'changedAt']: new Date(change.changedAt) }),
@@ -52,5 +55,6 @@ export function parseNote(annotations: StringMap = {}): Note | undefined {
     renewAt && expiresAt ? { renewAt, expiresAt, ...(caExpiresAt && { caExpiresAt }) } : undefined;
   const changedAt = time(note['changedAt'] ?? note['createdAt']);
   const change = changedAt ? { changedAt, isNew: 'createdAt' in note } : undefined;
-  return { entry, keyCount, kv1: texts('kv1'), issued: texts('issued'), expiry, change };
+  const flaws = 'flaws' in note && { flaws: texts('flaws') };
+  return { entry, keyCount, kv1: texts('kv1'), issued: texts('issued'), expiry, ...flaws, change };
 }

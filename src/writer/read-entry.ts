@@ -1,18 +1,22 @@
 /** Makes the content of an entry's Secrets from Vault's answers. */
+import type { PlannedFile } from '../pod/secrets/plan/planned-file.ts';
 import { isSecretKey } from '../pod/secrets/plan/references.ts';
 import { keepDigits, type SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { caExpiryOf } from '../pod/secrets/read/ca-expiry.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { RequestedSecret } from '../pod/secrets/read/request.ts';
+import type { Gap } from '../pod/secrets/template/gaps.ts';
 import { answersIn, type OutputDeps, renderOutputs } from '../pod/secrets/write/outputs.ts';
 import type { Clock } from '../shared/base/clock.ts';
 import { fieldsIn } from '../shared/base/json.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { inSource, unusable } from './entry-error.ts';
+import { type Flaw, flawOfGap, idOf } from './flaws.ts';
 import type { Content } from './kept-secret.ts';
 import { digestOf, type Entry } from './list.ts';
 import { requireIntact, requireKeyPair, requireLasting } from './never-written.ts';
 import type { Expiry } from './note.ts';
+import { flawOfType } from './secret-types.ts';
 import { pathsIn, type Source } from './sources.ts';
 import { styleOf } from './value-style.ts';
 
@@ -27,6 +31,7 @@ interface ReadDeps extends Omit<OutputDeps, 'plan'> {
 interface Rendered {
   readonly values: readonly (readonly [key: string, value: string | Buffer])[];
   readonly answers: readonly SecretAnswer[];
+  readonly gaps: readonly Gap[];
 }
 
 /**
@@ -39,7 +44,7 @@ export async function readEntry(
   entry: Entry,
   sources: readonly Source[],
   kept: Content | undefined,
-): Promise<Content> {
+): Promise<{ content: Content; flaws: Flaw[] }> {
   const data = new Map<string, string>();
   const issued = new Set<string>();
   const set = (key: string, base64: string, isIssued: boolean) => {
@@ -48,18 +53,27 @@ export async function readEntry(
     else issued.delete(key);
   };
   const generated: SecretAnswer[] = [];
+  const flaws: Flaw[] = [];
   let isMixed = false;
   for (const source of sources) {
-    const { values, answers } = await render(deps, entry, source, kept !== undefined).catch(
+    const { values, answers, gaps } = await render(deps, entry, source, kept !== undefined).catch(
       (error: unknown) => Promise.reject(inSource(error, source.key)),
     );
     const own = answers.filter(isGenerated);
     generated.push(...own);
     isMixed ||= own.length > 0 && own.length < answers.length;
     for (const [key, value] of values) set(key, toBase64(value), own.length > 0);
+    // An issued value differs each time, so an old gap could pass for a new one, and let a certificate expire.
+    if (own.length > 0) continue;
+    const keys = values.map(([key]) => key);
+    flaws.push(...gaps.map((gap) => flawOfGap(gap, source.key, keys)));
   }
   for (const key of kept?.note.issued ?? []) set(key, kept?.data[key] ?? '', true);
   for (const [key, value] of Object.entries(entry.constants)) set(key, toBase64(value), false);
+  const secretData = Object.fromEntries(data);
+  requireKeyPair(entry, secretData);
+  const ofType = flawOfType(entry, secretData);
+  if (ofType) flaws.push(ofType);
 
   const isSpelledOut = (path: string) =>
     pathsIn(sources).includes(path) || sources.some(({ text }) => text.includes(path));
@@ -72,10 +86,9 @@ export async function readEntry(
     // A key that mixes a certificate with a KV secret has to follow that secret, so no other process can keep it.
     issued: isMixed ? [] : [...issued].sort(),
     expiry: kept ? kept.note.expiry : firstExpiry(generated, deps.clock),
+    flaws: flaws.length > 0 ? flaws.map(idOf).sort() : undefined,
   };
-  const content = { data: Object.fromEntries(data), note };
-  requireKeyPair(entry, content.data);
-  return content;
+  return { content: { data: secretData, note }, flaws };
 }
 
 class WouldIssueError extends Error {}
@@ -91,10 +104,12 @@ async function render(
     skipsIssuing && requested.request.args !== undefined
       ? Promise.reject(new WouldIssueError())
       : (deps.guard?.(requested) ?? deps.reader.load(requested));
-  const [output] = await renderOutputs({ ...deps, plan: { files: [file] } }, load).catch(
+  const gaps: Gap[] = [];
+  const files = [withOnGap(file, (gap) => gaps.push(gap))];
+  const [output] = await renderOutputs({ ...deps, plan: { files } }, load).catch(
     (error: unknown) => (error instanceof WouldIssueError ? [] : Promise.reject(error)),
   );
-  if (output === undefined) return { values: [], answers: [] };
+  if (output === undefined) return { values: [], answers: [], gaps };
   const answers = answersIn([output]);
   answers.forEach(requireLasting);
   for (const used of output.sources) requireIntact(used, deps.kvVersions);
@@ -102,7 +117,13 @@ async function render(
   const content = output.files[0]?.content ?? '';
   const values =
     key === undefined ? splitFields(entry, String(content), answers) : [[key, content] as const];
-  return { values, answers };
+  return { values, answers, gaps };
+}
+
+function withOnGap(file: PlannedFile, onGap: (gap: Gap) => void): PlannedFile {
+  const { source } = file;
+  if (source.kind !== 'template') return file;
+  return { ...file, source: { ...source, template: { ...source.template, onGap } } };
 }
 
 /** Turns the JSON object from a source in `from` into keys. */

@@ -11,11 +11,13 @@ interface ValueStyle {
   readonly noValue?: string;
 }
 
+export const NO_VALUE = '<no value>';
+
 /** Follows `marshalJSON` of the Vault Secrets Operator, and Go's templates. */
 const LIKE_VSO: ValueStyle = {
   format: (_, value) =>
     typeof value === 'string' ? value : fromByteString(toGoJson(fromJson(value))),
-  noValue: '<no value>',
+  noValue: NO_VALUE,
 };
 
 export function styleOf({ valuesLike }: Entry): ValueStyle {

@@ -11,6 +11,7 @@ import { KeptSecret } from '../../src/writer/kept-secret.ts';
 import { NOTE } from '../../src/writer/note.ts';
 import { CHART, helm, helmSucceeds } from '../support/chart/helm.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
+import { converted, staticSecret } from '../support/convert.ts';
 import { formerDist } from '../support/former/former-dist.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { shared } from '../support/installation/shared.ts';
@@ -244,15 +245,13 @@ test('bad entries are reported, and stop no other', async () => {
   await writer.reports(
     'denied: shop/denied',
     'entry-missing: shop/late',
-    'entry-unusable: shop/field,shop/leased,shop/syntax',
-    'secret-not-written: shop/pull',
+    'entry-unusable: shop/field,shop/leased,shop/pull,shop/syntax',
   );
   assert.equal(await writer.isReady(), false);
   const answer = await writer.answerTo('/expiry');
   assert.doesNotMatch(answer, /secret\/|auth\/|pasword|permission/);
   assert.partialDeepStrictEqual(parseExpiry(answer).problems, [
     { reason: 'denied', entry: { key: 'denied', isAbsent: true } },
-    { entry: { key: 'pull', cause: 'not-json', dataKey: '.dockerconfigjson' } },
   ]);
   assert.match(writer.printed, /has a lease.*vault-as-secret/);
   assert.doesNotMatch(writer.printed, /swordfish|invalid character/);
@@ -367,16 +366,13 @@ test("the API server's rejections have specific causes, also while a namespace i
   await kube.request('PATCH', `${quotas}/gone/status`, { status: { hard, used: hard } });
   const entry = { ...FROM_DB, type: 'kubernetes.io/dockerconfigjson', namespaces: ['gone'] };
   const kept = await keptSecret('causes', entry);
-  const dataKey = '.dockerconfigjson';
-  const write = async (value = '{}', key = dataKey) =>
-    kept.write(await kept.get(), holding(value, key));
-  const fails = (details: object, value?: string, key?: string) =>
+  const write = async (value = '{}') =>
+    kept.write(await kept.get(), holding(value, '.dockerconfigjson'));
+  const fails = (details: object, value?: string) =>
     until(JSON.stringify(details), () =>
-      assert.rejects(write(value, key), { details }).then(() => true),
+      assert.rejects(write(value), { details }).then(() => true),
     );
 
-  await fails({ cause: 'not-json', dataKey }, '{"a":"\\x"}');
-  await fails({ cause: 'required-key', dataKey }, '{}', 'other');
   await fails({ cause: 'too-large' }, 'x'.repeat(2 ** 20 + 1));
   await fails({ cause: 'quota' });
   await kube.request('DELETE', quotas);
@@ -403,6 +399,54 @@ test("the API server's rejections have specific causes, also while a namespace i
   await fails({ cause: 'no-access' });
   await install('causes', { causes: entry });
   await until('the upgrade has restored the Role', () => write());
+});
+
+test('a Secret from the Vault Secrets Operator keeps its password when the field is renamed', async () => {
+  const url = (password: string, host: string) => ({
+    url: `postgres://mail:${password}@${host}/<no value>`,
+  });
+  await put('shop/mail', { password: 'one', host: 'db' });
+  await kube.request('POST', '/api/v1/namespaces/shop/secrets', {
+    metadata: { name: 'mail' },
+    stringData: url('one', 'db'),
+  });
+  const text = 'postgres://mail:{{ .Secrets.password }}@{{ .Secrets.host }}/{{ .Secrets.name }}';
+  const transformation = { excludeRaw: true, excludes: ['.*'], templates: { url: { text } } };
+  const { valuesIn } = await converted([staticSecret(transformation, { path: 'shop/mail' })]);
+  const secrets = { mail: valuesIn('shop.yaml').secrets.app };
+  {
+    await using writer = await startWriter('mail', secrets);
+    await writer.ready();
+    assert.deepEqual(await contentOf('mail'), url('one', 'db'));
+    await put('shop/mail', { password: 'one', host: 'db2' });
+    await becomes('mail', url('one', 'db2'));
+    await put('shop/mail', { pass: 'one', host: 'db2' });
+    await writer.reports('entry-unusable: shop/mail');
+  }
+  await using restarted = await startWriter('mail', secrets);
+  await restarted.ready();
+  await restarted.reports('entry-unusable: shop/mail');
+  assert.partialDeepStrictEqual(parseExpiry(await restarted.answerTo('/expiry')).problems, [
+    { entry: { cause: 'missing-field', dataKey: 'url', field: 'password' } },
+  ]);
+  assert.deepEqual(await contentOf('mail'), url('one', 'db2'));
+  await put('shop/mail', { password: 'two', host: 'db2' });
+  await becomes('mail', url('two', 'db2'));
+});
+
+test('a pull secret is not replaced by one that only the API server would accept', async () => {
+  const auths = { 'registry.example': { auth: btoa('shop:swordfish') } };
+  await put('shop/images', { auths });
+  const keys = { '.dockerconfigjson': 'secret/shop/images' };
+  await using writer = await startWriter('images', {
+    images: { type: 'kubernetes.io/dockerconfigjson', keys },
+  });
+  const working = { '.dockerconfigjson': JSON.stringify({ auths }) };
+  await becomes('images', working);
+  await put('shop/images', { auths: JSON.stringify(auths) });
+  await writer.reports('entry-unusable: shop/images');
+  assert.deepEqual([await contentOf('images'), await writer.isReady()], [working, true]);
+  assert.match(writer.printed, /auths is not a JSON object/);
 });
 
 test("the guide's template makes valid JSON of a password with a backslash and a quote", async () => {

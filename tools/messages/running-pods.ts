@@ -70,8 +70,10 @@ const DETAILS: Readonly<Partial<Record<ProblemReason, readonly Partial<SecretPro
   ],
 };
 
-const ENTRY_CAUSES: Readonly<Record<EntryCause, readonly [ProblemReason, dataKey?: string]>> = {
-  'missing-field': ['entry-unusable', 'password'],
+const ENTRY_CAUSES: Readonly<
+  Record<EntryCause, readonly [ProblemReason, dataKey?: string, field?: string]>
+> = {
+  'missing-field': ['entry-unusable', 'url', 'password'],
   'no-fields': ['entry-unusable'],
   'invalid-field-name': ['entry-unusable'],
   'invalid-value': ['entry-unusable', 'keystore'],
@@ -83,8 +85,11 @@ const ENTRY_CAUSES: Readonly<Record<EntryCause, readonly [ProblemReason, dataKey
   'split-certificate': ['entry-unusable'],
   'key-mismatch': ['entry-unusable'],
   'not-pem': ['entry-unusable', 'tls.key'],
-  'not-json': ['secret-not-written', '.dockerconfigjson'],
-  'required-key': ['secret-not-written', 'tls.crt'],
+  'not-json': ['entry-unusable', '.dockerconfigjson'],
+  'required-key': ['entry-unusable', 'tls.crt'],
+  'not-docker-config': ['entry-unusable', '.dockerconfigjson'],
+  'no-credentials': ['entry-unusable', '.dockerconfigjson'],
+  'not-ssh-key': ['entry-unusable', 'ssh-privatekey'],
   'too-large': ['secret-not-written'],
   immutable: ['secret-not-written'],
   quota: ['secret-not-written'],
@@ -164,8 +169,8 @@ function entryWarnings(names: readonly string[] = ['Secret shop/db']): Message[]
       ),
     ),
     ...keysOf(ENTRY_CAUSES).flatMap((cause) => {
-      const [reason, dataKey] = ENTRY_CAUSES[cause];
-      return warning(reason, cause, { cause, dataKey });
+      const [reason, dataKey, field] = ENTRY_CAUSES[cause];
+      return warning(reason, cause, { cause, dataKey, field });
     }),
   ];
 }

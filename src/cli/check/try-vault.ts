@@ -1,8 +1,7 @@
 /** Finds what only Vault can tell about the workloads' files and variables. It reads only KV. */
-import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import type { RequestedSecret, SecretRequest } from '../../pod/secrets/read/request.ts';
 import { TemplateError } from '../../pod/secrets/template/template.ts';
-import { findOutput, hasSameContent, type Output } from '../../pod/secrets/write/outputs.ts';
+import type { Output } from '../../pod/secrets/write/outputs.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
 import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
@@ -99,13 +98,8 @@ async function tryWorkload(
     const paths = outputs.flatMap((output) => output.files).map(({ path }) => path);
     findings.push(...subPathsWithoutField(workload.pod, files, paths));
   }
-  // A secret may contain the words <no value> itself. Only a missing field makes the two renderings differ.
-  for (const second of await renderer.render(guard, files.flatMap(withBlankNoValue))) {
-    const first = findOutput(outputs, second);
-    if (first === undefined || hasSameContent(first, second)) continue;
-    const message = `${first.name} has <no value> in place of a field: correct the field's name`;
-    findings.push(mistake('vault', message, locate.output(first.name)));
-  }
+  for (const planned of entries)
+    findings.push(...(await tryEntry(planned, checked, { renderer, guard })));
   const isRendered = (name: string) => outputs.some((output) => output.name === name);
   for (const name of namesToShow.filter((one) => !isRendered(one))) {
     const [, secret, key = ''] = /^(.*)\/(.*)$/.exec(name) ?? [];
@@ -119,7 +113,8 @@ async function tryWorkload(
       // A source that has failed is among the findings already.
       if (output?.name !== id) continue;
       const finding = findingFor(output, renderer);
-      if (finding) findings.push({ ...finding, origin: locate.output(name) });
+      if (finding && !findings.some(({ message }) => message === finding.message))
+        findings.push({ ...finding, origin: locate.output(name) });
       const shown = output.files.filter(({ path }) => path === key);
       outputs.push({ ...output, files: shown.map((file) => ({ ...file, path: name })) });
     }
@@ -137,10 +132,26 @@ function entriesNamed(name: string | undefined, all: readonly PlannedEntry[]): P
   return byId.length > 0 ? byId : all.filter(({ entry }) => entry.name === name);
 }
 
-function withBlankNoValue(file: PlannedFile): PlannedFile[] {
-  const { source } = file;
-  if (source.kind !== 'template' || !source.template.noValue) return [];
-  return [{ ...file, source: { ...source, template: { ...source.template, noValue: '' } } }];
+/** Finds what the writer would refuse in an entry as a whole. */
+async function tryEntry(
+  { id, entry, sources }: PlannedEntry,
+  { locate }: CheckedWorkload,
+  { renderer, guard }: Pick<Rendering, 'renderer' | 'guard'>,
+): Promise<Finding[]> {
+  if (sources instanceof Error) return [];
+  const [output] = await renderer.renderEntry(guard, entry, sources);
+  // A source that has failed is among the findings already.
+  if (output?.name !== id) return [];
+  const refusal = findingFor(output, renderer);
+  if (refusal) return [{ ...refusal, origin: locate.output(id) }];
+  return (output.flaws ?? []).map(({ kind, error }) => {
+    const message = `${id}/${error.message}`;
+    const origin = locate.output(`${id}/${error.details.dataKey ?? 'from'}`);
+    // Only the existing Secret could tell whether such a value has always been like this.
+    return kind === 'doubtful'
+      ? warning('doubtful-value', message, origin)
+      : mistake('vault', message, origin);
+  });
 }
 
 function findingFor(output: Output, renderer: CallerRenderer): Finding | undefined {

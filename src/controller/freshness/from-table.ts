@@ -23,7 +23,7 @@ export type Occurrence = Pick<RunningProblem, 'subject' | 'since' | 'topic'> &
 
 /** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */
 export const MAX_NAMES_BYTES = 500;
-/** A writer's message also has two keys and a command. */
+/** A writer's message also has two keys, a field and a command. */
 const MAX_SECRET_NAMES_BYTES = 200;
 
 const IMPACTS = { problem: 'broken', warning: 'at-risk', notice: 'notice' } as const;
@@ -45,7 +45,9 @@ export function reported(problem: SecretProblem, pod: Subject, subject = pod): R
   const { reason, time: since, entry, secrets } = problem;
   const names = fitNames(problem.names, entry ? MAX_SECRET_NAMES_BYTES : MAX_NAMES_BYTES);
   const { message, remedy } = describeProblem({ ...problem, names });
-  const topic = [names.join(', '), entry?.cause, entry?.dataKey].filter(Boolean).join(' ');
+  const topic = [names.join(', '), entry?.cause, entry?.dataKey, entry?.field]
+    .filter(Boolean)
+    .join(' ');
   const words = { message, remedy: forWriter(problem, remedy, pod) };
   const occurrence = {
     subject,

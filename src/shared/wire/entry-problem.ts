@@ -1,6 +1,6 @@
 /**
  * What a writer of real Secrets adds to a problem. Any pod can read it, so a cause is one of a fixed list, and the
- * keys come from the chart's values. Paths, template errors and the servers' texts appear only in the writer's log.
+ * keys and the field's name come from the chart's values. Paths, template errors and the servers' texts appear only in the writer's log.
  *
  * A cause refines a problem's reason and doesn't replace it, because a leader drops reasons that it doesn't know.
  */
@@ -13,6 +13,8 @@ export interface EntryDetails {
   readonly cause?: EntryCause | undefined;
   /** The key of the Secret's data that can't be written. */
   readonly dataKey?: string | undefined;
+  /** The field that the entry names, and that the secret in Vault doesn't have. */
+  readonly field?: string | undefined;
   /** The API server has answered that the Secret doesn't exist. */
   readonly isAbsent?: true | undefined;
 }
@@ -42,12 +44,13 @@ export function commonDetails(
 /** A pod can send anything, so invalid details are skipped. So is an unknown cause, which a newer writer may send. */
 export function parseEntryDetails(json: unknown): EntryDetails | undefined {
   if (typeof json !== 'object' || json === null) return undefined;
-  const { key, dataKey, cause: sent, isAbsent } = fields(json);
+  const { key, dataKey, field, cause: sent, isAbsent } = fields(json);
   const cause = ENTRY_CAUSES.find((known) => known === sent);
   return {
     ...(isKey(key) && { key }),
     ...(cause && { cause }),
     ...(isKey(dataKey) && { dataKey }),
+    ...(isKey(field) && { field }),
     ...(isAbsent === true && { isAbsent }),
   };
 }

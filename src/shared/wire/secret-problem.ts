@@ -45,7 +45,11 @@ export function describeProblem(problem: SecretProblem): Explanation {
       keys: keys.length === 0 ? '' : `the key${keys.length > 1 ? 's' : ''} ${listNames(keys)}`,
       editors: listNames(editors),
     });
-  const place = [entry?.key && `entry ${entry.key}`, entry?.dataKey && `key ${entry.dataKey}`]
+  const place = [
+    entry?.key && `entry ${entry.key}`,
+    entry?.dataKey && `key ${entry.dataKey}`,
+    entry?.field && `field ${entry.field}`,
+  ]
     .filter(Boolean)
     .join(', ');
   return { message: `${listNames(names)}${place && ` (${place})`}: ${message}`, remedy };

@@ -108,6 +108,31 @@ test('it finds a null field, except in a real Secret', async () => {
   assert.match(await check(writerWith(entry), '--vault --show db/a'), /^0 \|/);
 });
 
+test('it fails for a real Secret that the writer would refuse, and warns of a doubtful one', async () => {
+  const auths = { 'hunter.example': { auth: btoa('shop:hunter2') } };
+  await secrets.put('apps/shop/pull', { good: { auths }, bad: { auths: JSON.stringify(auths) } });
+  const pull = (field: string) => ({
+    name: field,
+    type: 'kubernetes.io/dockerconfigjson',
+    keys: { '.dockerconfigjson': `./pull#${field}` },
+  });
+  const keys = { 'tls.crt': './db#password', 'tls.key': './db#password' };
+  const printed = await check(
+    writerWith(pull('good'), pull('bad'), { name: 'tls', type: 'kubernetes.io/tls', keys }),
+  );
+  assert.match(printed, /^1 .*bad\/.dockerconfigjson can't be read by the kubelet, because auths/s);
+  assert.equal(printed.split('tls.key holds no PEM').length, 2, printed);
+  assert.doesNotMatch(printed, /good|hunter/);
+
+  const doubtful = writerWith({ keys: { a: withDb('{{ get .Data.data "pasword" }}') } });
+  assert.match(
+    await check(doubtful),
+    /^0 .*db\/a has an empty value in place of the field pasword/s,
+  );
+  assert.match(await check(doubtful, '--vault --strict'), /^1 /);
+  assert.match(await check(doubtful, '--vault --strict --accept doubtful-value'), /^0 /);
+});
+
 test('JSON has the line of a missing field, and no value', async () => {
   const printed = await check(
     [webWith({ env: 'A = ./db#password\nB = ./db#none' })],

@@ -16,31 +16,37 @@ const pair = (field: string) => ({
   keys: { 'tls.crt': 'secret/hidden#certificate', 'tls.key': `secret/hidden#${field}` },
 });
 
-const CASES: readonly (readonly [EntryCause, Partial<Entry>, dataKey?: string])[] = [
-  ['missing-field', { keys: { good: 'secret/hidden#text', a: 'secret/hidden#hidden' } }, 'a'],
-  ['missing-field', { keys: { b: template('.Data.data.hidden') } }, 'b'],
-  ['no-fields', { from: ['secret/hidden#text'] }],
-  ['invalid-field-name', { from: ['secret/hidden'] }],
-  ['invalid-value', { binaryKeys: { a: 'secret/hidden#text' } }, 'a'],
-  ['invalid-source', { keys: { a: 'secret/hidden hidden' } }, 'a'],
-  ['invalid-template', { keys: { a: '{{ hidden' } }, 'a'],
-  ['template-failed', { keys: { a: template('.Data.data.text | base64Decode') } }, 'a'],
-  ['leased', { keys: { a: 'database/creds/hidden#password' } }, 'a'],
+const CASES: readonly (readonly [EntryCause, Partial<Entry>, dataKey?: string, field?: string])[] =
   [
-    'split-certificate',
-    {
-      keys: {
-        a: 'pki/issue/hidden#certificate common_name=a ttl=1h',
-        b: 'pki/issue/hidden#private_key common_name=a',
+    [
+      'missing-field',
+      { keys: { good: 'secret/hidden#text', a: 'secret/hidden#gone' } },
+      'a',
+      'gone',
+    ],
+    ['missing-field', { keys: { b: template('.Data.data.gone') } }, 'b', 'gone'],
+    ['no-fields', { from: ['secret/hidden#text'] }],
+    ['invalid-field-name', { from: ['secret/hidden'] }],
+    ['invalid-value', { binaryKeys: { a: 'secret/hidden#text' } }, 'a'],
+    ['invalid-source', { keys: { a: 'secret/hidden hidden' } }, 'a'],
+    ['invalid-template', { keys: { a: '{{ hidden' } }, 'a'],
+    ['template-failed', { keys: { a: template('.Data.data.text | base64Decode') } }, 'a'],
+    ['leased', { keys: { a: 'database/creds/hidden#password' } }, 'a'],
+    [
+      'split-certificate',
+      {
+        keys: {
+          a: 'pki/issue/hidden#certificate common_name=a ttl=1h',
+          b: 'pki/issue/hidden#private_key common_name=a',
+        },
       },
-    },
-  ],
-  ['key-mismatch', pair('otherKey')],
-  ['not-pem', pair('text'), 'tls.key'],
-];
+    ],
+    ['key-mismatch', pair('otherKey')],
+    ['not-pem', pair('text'), 'tls.key'],
+  ];
 
-for (const [cause, entry, dataKey] of CASES) {
-  test(`the cause ${cause} in ${dataKey ?? 'an entry'} is reported without paths, fields or values`, async () => {
+for (const [cause, entry, dataKey, field] of CASES) {
+  test(`the cause ${cause} in ${dataKey ?? 'an entry'} is reported without paths or anything from Vault`, async () => {
     using world = new WriterWorld();
     world.vault.kv.set('hidden', {
       text: 'hidden!',
@@ -53,7 +59,16 @@ for (const [cause, entry, dataKey] of CASES) {
     const [problem] = await reportedBy(pod);
     assert.deepEqual(
       [problem?.reason, problem?.entry],
-      ['entry-unusable', { key: 'shop.db', cause, isAbsent: true, ...(dataKey && { dataKey }) }],
+      [
+        'entry-unusable',
+        {
+          key: 'shop.db',
+          cause,
+          isAbsent: true,
+          ...(dataKey && { dataKey }),
+          ...(field && { field }),
+        },
+      ],
     );
     assert.match(await pod.answerTo('/readyz'), /Secret shop\/db \(entry shop\.db/);
     for (const path of ['/expiry', '/readyz', '/livez/secrets'])

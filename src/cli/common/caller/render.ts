@@ -19,6 +19,7 @@ import { ask } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { EntryError } from '../../../writer/entry-error.ts';
+import type { Flaw } from '../../../writer/flaws.ts';
 import type { Entry } from '../../../writer/list.ts';
 import { readEntry } from '../../../writer/read-entry.ts';
 import type { Source } from '../../../writer/sources.ts';
@@ -43,6 +44,11 @@ export function isKvRead({ path, args }: SecretRequest, engine: Engine | undefin
 
 /** Gets every request, also those that a template computes. It calls the renderer's `read`, or throws. */
 export type Guard = (requested: RequestedSecret) => Promise<void>;
+
+/** A whole real Secret, or one of its sources that has failed. */
+interface EntryOutput extends Output {
+  readonly flaws?: readonly Flaw[];
+}
 
 interface Warning {
   readonly message: string;
@@ -116,7 +122,11 @@ export class CallerRenderer {
   }
 
   /** Renders a real Secret with the writer's code. Returns one output with a file for each key, or the failed outputs. */
-  async renderEntry(guard: Guard, entry: Entry, selected: readonly Source[]): Promise<Output[]> {
+  async renderEntry(
+    guard: Guard,
+    entry: Entry,
+    selected: readonly Source[],
+  ): Promise<EntryOutput[]> {
     // The writer stops at the first failure. This finds all of them, and the writer then reuses the answers.
     const outputs = await this.render(
       guard,
@@ -128,18 +138,18 @@ export class CallerRenderer {
     const { clock } = this.#caller;
     const deps = { clock, guard, reader: this.#reader, environment: this.#environment };
     try {
-      const { data } = await readEntry(
+      const { content, flaws } = await readEntry(
         { ...deps, kvVersions: new Map() },
         entry,
         selected,
         undefined,
       );
-      const files = Object.entries(data).map(([path, base64]) => ({
+      const files = Object.entries(content.data).map(([path, base64]) => ({
         path,
         mode: undefined,
         content: Buffer.from(base64, 'base64'),
       }));
-      return [{ ...output, files }];
+      return [{ ...output, files, flaws }];
     } catch (thrown) {
       if (!(thrown instanceof EntryError)) throw thrown;
       // The writer's message can quote a path or a key that a template has computed from a secret.

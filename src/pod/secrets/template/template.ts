@@ -60,6 +60,8 @@ export class TemplateError extends Error {
   readonly inLine: string;
   /** Set if the template is in order, but a secret lacks one of its own fields. */
   readonly missingField: { readonly request: SecretRequest; readonly name: string } | undefined;
+  /** The name of a field that is missing from any map, if the template spells it out. */
+  readonly missingName: string | undefined;
   /** Whether `mustEnv` has found no value. */
   readonly lacksVariable: boolean;
   readonly isOverLimit: boolean;
@@ -76,7 +78,8 @@ export class TemplateError extends Error {
     const [request] = secrets.find(([, data]) => data.ownFields() === missingField?.map) ?? [];
     const name = fromByteString(missingField?.name ?? '');
     // A name that the template doesn't spell out may come from a secret.
-    this.missingField = request && includes(source, name) ? { request, name } : undefined;
+    this.missingName = missingField && includes(source, name) ? name : undefined;
+    this.missingField = request && this.missingName !== undefined ? { request, name } : undefined;
   }
 }
 

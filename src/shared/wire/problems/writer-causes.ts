@@ -56,8 +56,6 @@ const BY_CAUSE = {
     'the value is not in unencrypted PEM format',
     'store it in Vault as PEM, or list it under binaryKeys in the entry if it is in base64',
   ],
-
-  // These refine `secret-not-written`.
   'not-json': [
     'the value is not a valid JSON object',
     "use toJSON for each value in the entry's template, which escapes backslashes and quotes, or correct the JSON in Vault",
@@ -66,6 +64,20 @@ const BY_CAUSE = {
     "a key that the Secret's type requires is missing or empty",
     "add the key in Vault or in the entry, or correct the entry's type",
   ],
+  'not-docker-config': [
+    'the value is not a registry configuration that the kubelet can read',
+    'correct it in Vault or in the template: auths must be a JSON object, in which each registry has strings for username and password, or auth in base64',
+  ],
+  'no-credentials': [
+    'the new value has no credentials',
+    "store them in Vault, or correct the fields' names",
+  ],
+  'not-ssh-key': [
+    'the new value is not an SSH private key',
+    "store the private key's whole file in Vault, with its line breaks",
+  ],
+
+  // These refine `secret-not-written`.
   'too-large': [
     "the data exceeds Kubernetes' limit of 1 MiB",
     'store less in the secret in Vault, or split the entry',
