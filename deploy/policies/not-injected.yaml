@@ -10,7 +10,12 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    # include pieces/workload-scope.yaml
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kubernetes-vault] }
+    # include pieces/workload-kinds.yaml
   matchConditions:
     # include pieces/workload-conditions.yaml
     # Helm doesn't always pass its hooks to a post-renderer.

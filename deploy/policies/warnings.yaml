@@ -9,7 +9,7 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    # include pieces/scope.yaml
+    # include pieces/all-namespaces.yaml
     resourceRules:
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
@@ -38,7 +38,7 @@ spec:
     # REMARKS, which don't make `kubernetes-vault inject` refuse a manifest.
     - name: lateAnnotations
       expression: |-
-        has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
+        has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs && size(variables.requestInSkippedNamespace) == 0
           ? ['the pod has no init container, probably because a webhook added its annotations after the admission ' +
             'policies had run: add the annotations to the manifest'] : []
     # The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
@@ -87,17 +87,23 @@ spec:
             : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
               .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value)) +
               variables.malformedVariables + variables.malformedFiles + variables.malformedDefinitions + variables.tooLittleMemory) +
-          (request.kind.kind == 'Pod' ? [] : variables.expiringVariables)).distinct()
+          (request.kind.kind == 'Pod' ? [] : variables.expiryWarnings)).distinct()
     - name: remarks
       expression: |-
         variables.harmlessAnnotations + variables.lateAnnotations + variables.missingAnnotations + variables.sharedHostPort +
-        variables.impossibleRollout + variables.ineffectiveAnnotations + variables.ineffectiveOnExpiry + variables.shadowedVariables +
-        variables.unreadableFiles + variables.mountedTemplates + (request.kind.kind == 'Pod' ? variables.expiringVariables : [])
+        variables.impossibleRollout + variables.ineffectiveAnnotations + variables.ineffectiveOnExpiry +
+        (size(variables.overriddenVariables) > 0 ? [] : variables.shadowedVariables) +
+        variables.unreadableFiles + variables.mountedTemplates + (request.kind.kind == 'Pod' ? variables.expiryWarnings : [])
     - name: messages
       expression: variables.warnings + variables.remarks
+    # The policy for errors admits an update of a workload that already has one. But a forced apply deletes it first.
+    - name: recreationWarning
+      expression: |-
+        request.operation == 'UPDATE' && (size(variables.errors) > 0 || (variables.asksUs && size(variables.unreplacedSecrets) > 0))
+          ? ["with such an error, this " + request.kind.kind + " can't be created again, so correct it before a forced apply or a reinstallation"] : []
   validations:
     - expression: size(variables.messages) == 0
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
-        variables.messages.slice(0, [8, size(variables.messages)].min()).join('; ')
+        (variables.messages.slice(0, [8, size(variables.messages)].min()) + variables.recreationWarning).join('; ')
       message: the kubernetes-vault annotations are invalid; run `kubernetes-vault inject` for details

@@ -9,3 +9,8 @@
     object.metadata.?labels[?'velero.io/restore-name'].orValue('') in
       ['', request.operation == 'CREATE' ? '' : oldObject.metadata.?labels[?'velero.io/restore-name'].orValue('')] &&
     !object.metadata.?annotations[?'helm.sh/hook'].orValue('').matches('delete|rollback')
+# If `kubectl apply --force` has deleted a workload and can't create the new one, it puts the old one back. Only such an
+# object arrives with a manager of its status, because `kubectl get` omits the managers.
+- name: not-put-back
+  expression: |-
+    request.operation != 'CREATE' || !dyn(object).metadata.?managedFields.orValue([]).exists(entry, entry.?subresource.orValue('') == 'status')

@@ -26,19 +26,46 @@
 # A key without our prefix may be another tool's.
 - name: misspeltRequests
   expression: |-
-    variables.unknownAnnotations.filter(message, [message.split(' ')[0]].all(key,
-      variables.canInject && key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.annotations[key]).matches('=.*[/{]') ||
-        (variables.getsNoSecrets && key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
-          ${askForAnything}.exists(name, message.endsWith('/vault-' + name))))))
+    size(variables.misspelt) == 0 ? [] : variables.typos.transformList(i, typo,
+      variables.canInject && typo.key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.annotations[typo.key]).matches('=.*[/{]') ||
+        (variables.getsNoSecrets && typo.key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
+          typo.nearest in ${askForAnything})) ? [variables.unknownAnnotations[i]] : []).flatten()
 - name: requestWithoutLogin
   expression: |-
     variables.getsNoSecrets && (${askForSecrets} + ['role']).exists(key, key in variables.ourAnnotations) ? [variables.whyNoLogin] : []
-# `kubernetes-vault inject`, whose request has no operation, can serve this namespace.
-- name: requestInKubeSystem
+# The Injector reads its annotations from the pod too.
+- name: misplacesInjectorRequest
   expression: |-
-    has(request.operation) && request.namespace == 'kube-system' && variables.asksUs
-      ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
+    request.kind.kind != 'Pod' && variables.canInject && !variables.asksUs && !('agent-annotations' in variables.ourAnnotations) &&
+    [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].map(outer, outer.?metadata.?annotations.orValue({})).exists(outer,
+      'vault.hashicorp.com/agent-inject' in variables.annotations
+        ? 'agent-inject' in variables.injector_agentFlags &&
+          outer.exists(key, key.startsWith('vault.hashicorp.com/agent-inject-secret-') && !(key in variables.annotations))
+        : string(outer[?'vault.hashicorp.com/agent-inject'].orValue('')).matches('^(?i)(1|t|true)$'))
+# That is our error only where we stand in for the Injector.
+- name: misplacedInjectorRequests
+  expression: |-
+    size(variables.misplacedAnnotations) > 0 && variables.misplacesInjectorRequest && variables.agentAnnotations &&
+    dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
+      ? variables.misplacedAnnotations : []
+# A setting: the controllers' namespace, which the mutating policies skip like kube-system.
+- name: controllersNamespace
+  expression: "'kubernetes-vault'"
+# `kubernetes-vault inject`, whose request has no operation, can serve these namespaces.
+- name: requestInSkippedNamespace
+  expression: |-
+    has(request.operation) && request.namespace in ['kube-system', variables.controllersNamespace] && variables.asksUs
+      ? ['pods in ' + request.namespace + ' get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
       : []
+# A variable of vault-env that no container gets. One that reads its name from a file is the app's own copy of our entry.
+- name: overriddenVariables
+  expression: |-
+    variables.envNames.filter(name, variables.asksUs && size(variables.apps) > 0 && variables.apps.all(c, name in c.env &&
+      !c.spec.env.exists(entry, entry.?valueFrom.?fileKeyRef.?key.orValue('') == name)))
+      .map(name, 'every container that would get ' + name + ' sets it in its own env, which overrides the secret' +
+        (variables.apps.exists(c, c.spec.env.exists(entry, entry.?name.orValue('') == name && entry.?value.orValue('').contains('$(' + name + ')')))
+          ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
+          : ': remove that entry, or remove ' + name + ' from vault-env'))
 
 # The init container requires about 16Mi, even for a token alone. A limit of 0 means none.
 - name: tooLittleMemory
@@ -52,6 +79,7 @@
 # THE ERRORS: the pods can't start, or would start without their secrets. Unlike `problems`, this list stops no pod.
 - name: errors
   expression: |-
-    variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin + variables.requestInKubeSystem +
+    variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin +
+    variables.misplacedInjectorRequests + variables.requestInSkippedNamespace + variables.overriddenVariables +
     (!variables.asksUs ? [] : variables.problems + variables.malformedVariables + variables.malformedFiles +
       variables.malformedDefinitions + variables.tooLittleMemory)

@@ -8,7 +8,9 @@ import type {
   NetworkPolicy,
   Pod,
 } from '../../shared/wire/kubernetes.ts';
+import { CONDITION_OF_ERRORS } from '../common/admission/denied-workloads.ts';
 import { configMapNameOf } from '../common/configure/installation.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
 
 export interface Rendering {
   /** The values that the user has given. They may hold secrets. */
@@ -17,6 +19,8 @@ export interface Rendering {
   readonly defaults: Fields;
   /** Undefined if the values disable the controllers. */
   readonly controllers: Controllers | undefined;
+  /** Empty if the values disable the admission policies. */
+  readonly policiesForErrors: readonly ManifestObject[];
 }
 
 export interface Controllers {
@@ -37,18 +41,21 @@ export function parseRendering(output: string): Rendering {
   return {
     values: fields(config),
     defaults: fields(fields(chart)['values']),
-    controllers: controllersIn(manifests),
+    controllers: controllersIn(objectsIn(manifests, OF_CONTROLLERS)),
+    policiesForErrors: objectsIn(manifests, FOR_ERRORS),
   };
 }
 
-/** Parsing the admission policies too would take longer than Helm's whole dry run. */
-const WANTED = /^kind: (?:Deployment|ConfigMap|NetworkPolicy|Pod)$/m;
+const OF_CONTROLLERS = /^kind: (?:Deployment|ConfigMap|NetworkPolicy|Pod)$/m;
+const FOR_ERRORS = new RegExp(`^ +name: ${CONDITION_OF_ERRORS}$`, 'm');
 
-function controllersIn(manifests: string): Controllers | undefined {
-  const documents = manifests.split(/^---$/m).filter((one) => WANTED.test(one));
-  const objects: KubeObject[] = parseAllDocuments(documents.join('\n---\n')).map((one) =>
-    one.toJS(),
-  );
+/** Parsing all admission policies would take longer than Helm's whole dry run. */
+function objectsIn(manifests: string, wanted: RegExp): ManifestObject[] {
+  const documents = manifests.split(/^---$/m).filter((one) => wanted.test(one));
+  return parseAllDocuments(documents.join('\n---\n')).map((one) => one.toJS());
+}
+
+function controllersIn(objects: readonly KubeObject[]): Controllers | undefined {
   const find = <T>(kind: string, name?: string) =>
     objects.find((one) => one.kind === kind && (!name || one.metadata?.name === name)) as
       | T

@@ -23,6 +23,7 @@ import { findManager, type Manager } from './manager.ts';
 import { type Outcome, withoutHelm } from './outcome.ts';
 import { type Release, readRelease } from './release.ts';
 import { unlockOwnRevision } from './unlock.ts';
+import { warnOfWorkloads } from './workloads.ts';
 
 export interface ApplyCommand extends SetupCommand, RunFlags, HelmFlags {
   readonly yes?: boolean | undefined;
@@ -93,6 +94,7 @@ async function apply(
     ...(changes.length > 0 ? changes : ['Vault and the values are up to date.']),
   ]);
   complain(printable(planned.warnings));
+  if (preview) complain(printable(await warnOfWorkloads(client, preview.rendering)));
   if (run.dryRun) return 0;
   if (changes.length > 0 && !command.yes) {
     await confirm(deps);

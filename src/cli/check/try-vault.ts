@@ -14,7 +14,7 @@ import { subPathsWithoutField } from '../common/lint/rules/lines.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import { type PlannedEntry, providing } from '../common/model/writer-entries.ts';
-import { expiringVariables } from './expiring-variables.ts';
+import { expiringSecrets } from './expiring-secrets.ts';
 
 export interface Trial {
   readonly workloads: readonly CheckedWorkload[];
@@ -92,7 +92,7 @@ async function tryWorkload(
       const finding = findingFor(output, renderer);
       return finding ? { ...finding, origin: locate.output(output.name, finding.message) } : [];
     }),
-    ...(await expiringVariables(checked, renderer, outputs, untriedRequest)),
+    ...(await expiringSecrets(checked, renderer, outputs, untriedRequest)),
   ];
   if (outputs.every(({ error }) => error === undefined)) {
     const paths = outputs.flatMap((output) => output.files).map(({ path }) => path);

@@ -114,7 +114,7 @@ const TABLE = {
     name: 'vault-on-expiry',
     topic: 'changes',
     value: '`ignore`',
-    effect: 'Accepts that an environment variable expires while the app is running',
+    effect: 'Accepts that a secret expires while the app is running',
   },
   renew: {
     name: 'vault-renew',

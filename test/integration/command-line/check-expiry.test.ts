@@ -110,6 +110,35 @@ test('either annotation is enough, and a file needs none', async () => {
   await assertExpires(webWith({ env, 'on-expiry': 'Ignore' }));
 });
 
+test('a file that is never updated counts as a variable', async () => {
+  const mounting = (annotations: Record<string, string>, volume: object, subPath: string) => {
+    const web = webWith(annotations);
+    const volumeMounts = [{ name: 'kubernetes-vault', ...volume, mountPath: '/etc/a', subPath }];
+    Object.assign(web.spec.template.spec, {
+      containers: [{ name: 'app', volumeMounts }],
+      volumes: [
+        { name: 'kubernetes-vault', emptyDir: { medium: 'Memory' } },
+        { name: 'db', secret: { secretName: 'db' } },
+      ],
+    });
+    return web;
+  };
+  const secrets = `a = ${DATABASE}\nb = ./db#password`;
+  const virtual = { 'as-secret': `db/a = ${DATABASE}\ndb/b = ./db#password` };
+  await assertExpires(webWith({ secrets, renew: 'false' }), /: a: /);
+  await assertExpires(mounting({ secrets }, {}, 'a'), /: a: /);
+  await assertExpires(mounting(virtual, { name: 'db' }, 'a'), /: volume db: /);
+  assert.deepEqual(await check(mounting({ secrets }, {}, 'b')), []);
+  assert.deepEqual(await check(mounting(virtual, { name: 'db' }, 'b')), []);
+});
+
+test("a rollout doesn't count for a static role's password", async () => {
+  const secrets = `a = ${withDb('{{ (secret "eu/database/static-creds/web").Data.password }}')}`;
+  const [finding = ''] = await check(webWith({ secrets, 'on-change': 'rollout' }));
+  assert.match(finding, /^mistake expiring-variable: a: .*change vault-on-change to restart/);
+  assert.deepEqual(await check(webWith({ secrets, 'on-change': 'restart' })), []);
+});
+
 test('only a long-running container counts, also with a virtual Secret', async () => {
   const reference = { env: [{ name: 'A', valueFrom: { secretKeyRef: { name: 'db', key: 'a' } } }] };
   for (const [annotations, container] of [
@@ -126,7 +155,7 @@ test('only a long-running container counts, also with a virtual Secret', async (
     await assertExpires(withSpec({ initContainers: [{ ...first, restartPolicy: 'Always' }] }));
     for (const object of [
       withSpec({ initContainers: [first] }),
-      withSpec({ containers: [first] }, 'Job'),
+      withSpec({ containers: [first], restartPolicy: 'OnFailure' }, 'Job'),
       { kind: 'Pod', ...withSpec({ containers: [first], restartPolicy: 'Never' }).spec.template },
     ])
       assert.deepEqual(await check(object), []);

@@ -1,6 +1,11 @@
 /** The policy that denies a workload with an error, and the small one for clusters that use `inject`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
+import { examineWorkloads } from '../../../src/cli/doctor/remote/workloads.ts';
+import { systemClock } from '../../../src/shared/base/clock.ts';
+import { findCredentials } from '../../../src/shared/kube/api/credentials.ts';
+import { createKubeClient } from '../../../src/shared/kube/api/kube-client.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import { CHART } from '../../support/chart/helm.ts';
@@ -22,6 +27,9 @@ const plane = await shared(startControlPlane());
 const helm = helmOn(plane);
 for (const name of ['shop', 'unwatched', 'kubernetes-vault'])
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
+await plane.request('POST', '/api/v1/namespaces', {
+  metadata: { name: 'labelled', labels: { [AGENT_LABEL]: 'enabled' } },
+});
 
 function pathOf({ apiVersion, kind, metadata }: KubeObject): string {
   const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
@@ -55,7 +63,7 @@ for (const { object } of EXISTING) await plane.request('POST', pathOf(object), o
 
 const FAULTY = web({ env: KV, 'on-change': 'Rollout' });
 const VALUES = [
-  '--set=watchNamespace={shop,kube-system}',
+  '--set=watchNamespace={shop,labelled,kube-system,kubernetes-vault}',
   '--set=namespaceRoles.folder=secret/apps',
 ];
 await helm.install('logins', ...VALUES, '--set=injection.kvEngines={legacy}');
@@ -75,12 +83,51 @@ test('a workload that works is admitted', async () => {
   assert.equal(await denialOf(web({ env: 'A = legacy/creds/db#a' })), undefined);
 });
 
-test('a request in kube-system is denied, but none in a namespace that another installation may serve', async () => {
+test("a request in kube-system or the controllers' namespace is denied, but none in a namespace that another installation may serve", async () => {
   const request = web({ env: KV });
-  assert.match((await denialOf(inNamespace('kube-system', request))) ?? '', /another namespace/);
-  assert.equal(await denialOf(inNamespace('kube-system', web({}))), undefined);
-  for (const namespace of ['unwatched', 'kubernetes-vault'])
-    assert.equal(await denialOf(inNamespace(namespace, FAULTY)), undefined);
+  for (const namespace of ['kube-system', 'kubernetes-vault']) {
+    assert.match((await denialOf(inNamespace(namespace, request))) ?? '', /another namespace/);
+    assert.equal(await denialOf(inNamespace(namespace, web({}))), undefined);
+  }
+  assert.equal(await denialOf(inNamespace('unwatched', FAULTY)), undefined);
+});
+
+test("the Injector's annotations on the workload itself are denied in a labelled namespace, unless the pod has them too", async () => {
+  const inject = { 'vault.hashicorp.com/agent-inject': 'true', 'vault.hashicorp.com/role': 'web' };
+  const secret = { 'vault.hashicorp.com/agent-inject-secret-db': 'secret/db' };
+  const denialWith = (outer: object, inner: object, namespace = 'labelled') => {
+    const object = withMetadata(web({}), { namespace, annotations: outer });
+    object.spec.template.metadata.annotations = inner;
+    return denialOf(object);
+  };
+  assert.match((await denialWith({ ...inject, ...secret }, {})) ?? '', /move them to its pod/);
+  assert.match((await denialWith(secret, inject)) ?? '', /move them to its pod/);
+  for (const inner of [
+    { ...inject, ...secret },
+    { 'vault.hashicorp.com/agent-inject': 'false' },
+    { [ANNOTATION.env]: KV },
+  ])
+    assert.equal(await denialWith({ ...inject, ...secret }, inner), undefined);
+  assert.equal(await denialWith(inject, {}, 'shop'), undefined);
+});
+
+test('the doctor names the workloads that could not be created again, each with its denial', async () => {
+  using clients = new DisposableStack();
+  const connect = () =>
+    clients.adopt(
+      createKubeClient(findCredentials(plane.laptop(), systemClock), systemClock),
+      (one) => one.close(),
+    );
+  const expected = EXISTING.map(async ({ object }) => ({
+    subject: `${object.kind} shop/${object.metadata.name}`,
+    denial: (await denialOf(withMetadata(object, { name: 'again' }))) ?? '',
+  }));
+  const findings = await examineWorkloads(connect);
+  assert.equal(findings.length, EXISTING.length);
+  for (const { subject, denial } of await Promise.all(expected)) {
+    const finding = findings.find((one) => one.subject === subject);
+    assert.ok(finding?.result === 'warning' && denial.endsWith(finding.remedy), subject);
+  }
 });
 
 const OWNER = { apiVersion: 'example.com/v1', kind: 'Database', name: 'db', uid: 'a' };
@@ -133,6 +180,7 @@ test('a workload that already has an error can be changed, scaled, restarted, co
   await inShop('scale', 'deployments,statefulsets', '--all', '--replicas=2');
   const { stderr } = await inShop('rollout', 'restart', 'deployments,statefulsets,daemonsets');
   assert.match(stderr, /^Warning: .*will stop working while the app is running/m);
+  assert.match(stderr, /^Warning: .*this Deployment can't be created again/m);
   await inShop('delete', 'jobs,cronjobs', '--all', '--cascade=foreground', '--wait=false');
 });
 
@@ -145,6 +193,17 @@ test('an update is denied for the error that it introduces, even outside the ann
   assert.equal(await denialOf(web({ env: LEASE }), 'PUT'), undefined);
   const more = web({ env: `${LEASE}\nKEY = aws/sts/web#secret_key` });
   assert.match((await denialOf(more, 'PUT')) ?? '', /aws\/sts\/web will stop working/);
+});
+
+test("an update can't replace restart with a rollout that comes too late", async () => {
+  const env = 'PASSWORD = database/static-creds/web#password';
+  const fixed = (onChange: string) =>
+    withMetadata(web({ env, 'on-change': onChange }), { name: 'fixed' });
+  await plane.request('POST', pathOf(FAULTY), fixed('restart'));
+  assert.match(
+    (await denialOf(fixed('rollout'), 'PUT')) ?? '',
+    /change vault-on-change to restart/,
+  );
 });
 
 test('an Argo Rollout is denied too, but not if it has no template', async () => {
@@ -169,6 +228,67 @@ test('a denial is no reason for apply --force to delete the workload', async () 
   const before = await uid();
   await assert.rejects(apply(FAULTY), /vault-on-change must be/);
   assert.equal(await uid(), before);
+});
+
+test('if apply --force has deleted a workload with an error, it can put the old one back', async () => {
+  const { object } = EXISTING.find((one) => one.object.kind === 'StatefulSet') ?? assert.fail();
+  const path = `${pathOf(object)}/${object.metadata.name}`;
+  // The controller manager does this for every workload.
+  const status = '--patch={"status":{"observedGeneration":1}}';
+  await inShop(
+    'patch',
+    `statefulset/${object.metadata.name}`,
+    '--subresource=status',
+    '--type=merge',
+    status,
+  );
+  const changed = { ...object, spec: { ...object.spec, serviceName: 'other' } };
+  const before = await plane.request<KubeObject>('GET', path);
+  const apply = ['apply', '--force', '--filename=-'];
+  await assert.rejects(
+    kubectl(apply, plane.laptop(), JSON.stringify(changed)),
+    /will stop working/,
+  );
+  const after = await plane.request<KubeObject>('GET', path);
+  assert.notEqual(after.metadata.uid, before.metadata.uid);
+  assert.deepEqual(after.spec, before.spec);
+
+  const exported = (await inShop('get', `statefulset/${object.metadata.name}`, '-o=json')).stdout;
+  const copy = withMetadata(JSON.parse(exported), { name: 'copy', resourceVersion: '' });
+  assert.match((await denialOf(copy)) ?? '', /will stop working/);
+});
+
+test('rollout counts for a lease only while rollouts, or else healing, can replace the pod', async () => {
+  const named = (object: KubeObject) => withMetadata(object, { name: 'new' });
+  const asking = (env: string, kind?: string) =>
+    named(web({ env, 'on-change': 'rollout' }, {}, kind));
+  const onDelete = asking(LEASE, 'StatefulSet');
+  onDelete.spec.updateStrategy = { type: 'OnDelete' };
+  const certificate = (ttl: string) =>
+    asking(`CERT = pki/issue/web#certificate ttl=${ttl} common_name=a`);
+  const upgrade = (setting: string) =>
+    helm.run('upgrade', CHART, '--reuse-values', `--set=${setting}`);
+
+  for (const object of [onDelete, certificate('30m')])
+    assert.equal(await denialOf(object), undefined);
+
+  await upgrade('healing.enabled=false');
+  assert.match(
+    await until('healing is off', () => denialOf(onDelete)),
+    /OnDelete prevents rollouts, so change vault-on-change to restart/,
+  );
+  assert.match((await denialOf(certificate('30m'))) ?? '', /less than an hour/);
+  for (const ttl of ['60m', '3600', '24h'])
+    assert.equal(await denialOf(certificate(ttl)), undefined);
+
+  await upgrade('rollouts.enabled=false');
+  const denial = await until('rollouts are off', () => denialOf(asking(LEASE)));
+  assert.match(
+    denial,
+    /rollouts are disabled in this cluster, so change vault-on-change to restart/,
+  );
+  assert.match((await denialOf(named(web({ env: LEASE })))) ?? '', /vault-on-change: restart/);
+  assert.equal(await denialOf(asking(KV)), undefined);
 });
 
 test('with injection.manual, only a workload that was not injected is denied', async () => {

@@ -26,6 +26,30 @@ const recreated = (object: KubeObject) => ({
   spec: { ...object.spec, strategy: { type: 'Recreate' } },
 });
 
+const STATIC = 'database/static-creds/web';
+const FILE = { secrets: 'db.json = database/creds/web' };
+
+/** Mounts one part of our own volume. */
+const withSubPath = (subPath: string) => ({
+  ...withApp({ volumeMounts: [{ name: 'kubernetes-vault', mountPath: '/etc/part', subPath }] }),
+  volumes: [{ name: 'kubernetes-vault', emptyDir: { medium: 'Memory' } }],
+});
+
+/** Mounts one part of the virtual Secret `db`. */
+const withKeyAt = (subPath: string, items?: object[]) => ({
+  ...withApp({ volumeMounts: [{ name: 'db', mountPath: '/etc/part', subPath }] }),
+  volumes: [{ name: 'db', secret: { secretName: 'db', items } }],
+});
+const RENAMED = [{ key: 'password', path: 'pw' }];
+
+const OWN_PASSWORD = { env: [{ name: 'DB_PASSWORD', value: 'changeme' }] };
+const withSecond = (first: object, second: object) => ({
+  containers: [
+    { ...APP, ...first },
+    { ...APP, name: 'second', ...second },
+  ],
+});
+
 interface Denial {
   readonly object: KubeObject;
   /** A part of the message, with its advice. */
@@ -77,6 +101,61 @@ export const DENIED: Readonly<Record<string, Denial>> = {
     object: web({ env: LEASE, 'on-expiry': 'true' }, {}, 'DaemonSet'),
     message: 'add pod.boostport.com/vault-on-expiry: ignore',
     corrected: web({ env: LEASE, 'on-expiry': 'ignore' }, {}, 'DaemonSet'),
+  },
+  "a static role's password with rollouts": {
+    object: web({ env: `PASSWORD = ${STATIC}#password`, 'on-change': 'rollout' }),
+    message: 'in time, so change vault-on-change to restart',
+    corrected: web({ env: `PASSWORD = ${STATIC}#password`, 'on-change': 'restart' }),
+  },
+  "a static role's file with rollouts, which have no sidecar": {
+    object: web({ secrets: `db.json = ${STATIC}`, 'on-change': 'rollout', renew: 'false' }),
+    message: 'so remove vault-renew, and change vault-on-change to restart',
+    corrected: web({ secrets: `db.json = ${STATIC}`, 'on-change': 'restart' }),
+  },
+  'a lease in a file without a sidecar': {
+    object: web({ ...FILE, renew: 'false' }),
+    message: `never updated without a sidecar, and will stop working while the app is running: ${ROLLOUT}`,
+    corrected: web({ ...FILE, renew: 'false', 'on-change': 'rollout' }),
+  },
+  'a lease in a file with subPath': {
+    object: web(FILE, withSubPath('db.json')),
+    message: `never updated through subPath, and will stop working while the app is running: ${ROLLOUT}`,
+    corrected: web({ ...FILE, 'on-change': 'rollout' }, withSubPath('db.json')),
+  },
+  "a static role's field with subPath": {
+    object: web({ secrets: `db/ = ${STATIC}` }, withSubPath('db/password')),
+    message: RESTART,
+    corrected: web(
+      { secrets: `db/ = ${STATIC}`, 'on-change': 'restart' },
+      withSubPath('db/password'),
+    ),
+  },
+  "a virtual Secret's lease with subPath": {
+    object: web(
+      { 'as-secret': 'db/password = database/creds/web#password' },
+      withKeyAt('pw', RENAMED),
+    ),
+    message: 'never updated through subPath',
+    corrected: web(
+      { 'as-secret': 'db/password = database/creds/web#password', 'on-change': 'rollout' },
+      withKeyAt('pw', RENAMED),
+    ),
+  },
+  'a lease in a container that is not restarted': {
+    object: web(
+      { ...AS_SECRET, 'on-change': 'restart', containers: 'app' },
+      withSecond({}, fromLease),
+    ),
+    message: 'add second to vault-containers',
+    corrected: web(
+      { ...AS_SECRET, 'on-change': 'restart', containers: 'app, second' },
+      withSecond({}, fromLease),
+    ),
+  },
+  'a variable that every container overrides': {
+    object: web({ env: KV }, withSecond(OWN_PASSWORD, OWN_PASSWORD)),
+    message: 'every container that would get DB_PASSWORD sets it in its own env',
+    corrected: web({ env: KV }, withSecond({}, {})),
   },
   'a wrong value of vault-on-change': {
     object: web({ env: KV, 'on-change': 'Rollout' }, {}, 'StatefulSet'),
@@ -141,6 +220,21 @@ export const ADMITTED: Readonly<Record<string, KubeObject>> = {
   'a CronJob with a lease': web({ env: LEASE }, {}, 'CronJob'),
   'a lease in a file': web({ secrets: 'db.json = database/creds/web' }),
   'a lease in a volume': web(AS_SECRET, mounting({ secret: { secretName: 'db' } })),
+  'a lease beside a file with subPath': web(
+    { secrets: `${FILE.secrets}\ndb = ./db#password` },
+    withSubPath('db'),
+  ),
+  "a lease beside a virtual Secret's key with subPath": web(
+    { 'as-secret': 'db/password = database/creds/web#password\ndb/host = ./db#host' },
+    withKeyAt('host'),
+  ),
+  'a lease in a Job without a sidecar': web({ ...FILE, renew: 'false' }, {}, 'Job'),
+  "a static role's password that is needed only at the start, with rollouts": web({
+    env: `PASSWORD = ${STATIC}#password`,
+    'on-change': 'rollout',
+    'on-expiry': 'ignore',
+  }),
+  'a variable that only some containers override': web({ env: KV }, withSecond(OWN_PASSWORD, {})),
   'a lease in a comment': web({ env: `# ${LEASE}\n${KV}` }),
   'a lease for an init container': web(
     { env: LEASE, containers: 'migrate' },

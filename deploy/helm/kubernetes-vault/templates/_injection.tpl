@@ -48,6 +48,8 @@
   "isOpenShift" (ternary "true" "" (.Capabilities.APIVersions.Has "security.openshift.io/v1"))
   "derivesPodLimits" (and (include "kubernetes-vault.isBefore" (list . "1.37")) "false")
   "rollouts" (toRawJson .Values.rollouts.enabled)
+  "healing" (toRawJson .Values.healing.enabled)
+  "controllersNamespace" (toRawJson .Release.Namespace)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}
 {{- end -}}
@@ -99,8 +101,9 @@
 {{- range concat $object.spec.variables $object.spec.matchConditions -}}
 {{- $_ := set . "expression" (get $settings .name | default .expression) -}}
 {{- end -}}
-{{- $skipped := first $object.spec.matchConstraints.namespaceSelector.matchExpressions -}}
+{{- range $skipped := $object.spec.matchConstraints.namespaceSelector.matchExpressions -}}
 {{- $_ := set $skipped "values" (append (without $skipped.values "kubernetes-vault") $root.Release.Namespace | uniq) -}}
+{{- end -}}
 {{- end -}}
 {{- $metadata := dict "name" $name "labels" $labels -}}
 {{- $api := include "kubernetes-vault.policyApi" $root | default "v1" -}}

@@ -95,6 +95,10 @@ const FUNCTIONS = {
   'list.sort(): list': (list: string[]) => list.toSorted(),
   // biome-ignore lint/complexity/useMathMinMax: Math.max throws on a bigint
   'list.max(): dyn': (list: number[]) => list.reduce((max, item) => (item > max ? item : max)),
+  // biome-ignore lint/complexity/useMathMinMax: Math.min throws on a bigint
+  'list.min(): dyn': (list: number[]) => list.reduce((min, item) => (item < min ? item : min)),
+  'list.slice(int, int): list': (list: unknown[], from: bigint, to: bigint) =>
+    list.slice(Number(from), Number(to)),
   'list.sum(): double': (list: number[]) => list.reduce((sum, item) => sum + item, 0),
   'quantity(string): double': quantity,
   'double.asApproximateFloat(): double': (amount: number) => amount,

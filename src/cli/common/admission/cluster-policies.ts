@@ -10,19 +10,27 @@ export async function listPolicies(
   client: KubeClient,
   api: PolicyApi | undefined,
 ): Promise<ManifestObject[]> {
-  const list = (version: string, kind: string) =>
-    listAll(
-      collectionAt<ManifestObject>(client, `${POLICY_GROUP}/${version}/${kind}admissionpolicies`),
-    );
   // Either kind can be enough to add the init container, so the user needs the right to list only one.
-  const mutating = api === undefined ? [] : await list(api, 'mutating').catch(asKubeError);
-  const validating = await list('v1', 'validating').catch(asKubeError);
+  const mutating =
+    api === undefined ? [] : await listPoliciesOf(client, api, 'mutating').catch(asKubeError);
+  const validating = await listPoliciesOf(client, 'v1', 'validating').catch(asKubeError);
   const objects = [mutating, validating].flatMap((found) =>
     isKubeError(found) ? emptyIfForbidden(found) : found,
   );
   const refusal = [mutating, validating].find(isKubeError);
   if (refusal !== undefined && policiesIn(objects).native.length === 0) throw refusal;
   return objects;
+}
+
+/** @throws KubeError */
+export function listPoliciesOf(
+  client: KubeClient,
+  api: PolicyApi,
+  kind: 'mutating' | 'validating',
+): Promise<ManifestObject[]> {
+  return listAll(
+    collectionAt<ManifestObject>(client, `${POLICY_GROUP}/${api}/${kind}admissionpolicies`),
+  );
 }
 
 export function emptyIfForbidden(error: unknown): never[] {

@@ -26,13 +26,14 @@ import { type Finding, mistake, warning } from './finding.ts';
 import { Locator } from './locator.ts';
 import type { OwnFolder } from './own-folder.ts';
 import {
-  expiringVariables,
+  expiringSecrets,
   ignoredAnnotations,
   injectorAnnotations,
   invalidAnnotations,
   misplacedAnnotations,
   mountedTemplates,
   notStrings,
+  overriddenVariables,
   ownInitContainer,
   policyRemarks,
   unknownAnnotations,
@@ -100,7 +101,8 @@ const RULES: readonly Rule[] = [
   templateErrors,
   emptySubPaths,
   mountedTemplates,
-  expiringVariables,
+  overriddenVariables,
+  expiringSecrets,
   missingConfigMap,
   lateConfigMap,
   unservedNamespace,

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { codeOf, messageOf } from '../../../shared/base/errors.ts';
 import { fieldsIn } from '../../../shared/base/json.ts';
 import { escapeControls } from '../../../shared/base/sanitize.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import {
   type ControllerChoice,
@@ -22,6 +23,11 @@ import { type Progress, startProgress } from '../progress.ts';
 import { type DoctorEnvironment, EXIT, printReport } from '../run-doctor.ts';
 import { type ControllerContainer, controllerContainer } from './controller-container.ts';
 import { networkObjects } from './network-objects.ts';
+import { examineWorkloads } from './workloads.ts';
+
+interface RemoteEnvironment extends DoctorEnvironment {
+  readonly connect: () => KubeClient;
+}
 
 interface Report {
   readonly findings: readonly Finding[];
@@ -32,7 +38,7 @@ interface Report {
 export async function runRemotely(
   command: DoctorCommand,
   choice: ControllerChoice,
-  environment: DoctorEnvironment,
+  environment: RemoteEnvironment,
 ): Promise<number> {
   try {
     const { findings, code } = await examine(command, choice, environment);
@@ -59,7 +65,7 @@ function explainFailure(error: unknown, choice: ControllerChoice): string {
 async function examine(
   command: DoctorCommand,
   choice: ControllerChoice,
-  { clock, complain, showsProgress }: DoctorEnvironment,
+  { clock, complain, showsProgress, connect }: RemoteEnvironment,
 ): Promise<Report> {
   const finder = new ControllerFinder(choice, 'doctor', new AbortController().signal);
   // The search comes before the progress line, because kubectl may ask the user to log in.
@@ -71,6 +77,7 @@ async function examine(
   const output = { complain, showsProgress: showsProgress && command.output !== 'json' };
   using progress = startProgress(undefined, clock, output);
   const input = command.pod && (await networkObjects(command, finder, progress.note));
+  const workloads = command.pod ? [] : examineWorkloads(connect);
   const failures: string[] = [];
   // The pod of a dead node still looks as if it were running.
   for (const container of running.toSorted((a, b) => Number(b.isReady) - Number(a.isReady))) {
@@ -79,7 +86,7 @@ async function examine(
     const { findings } = fieldsIn(stdout);
     if (Array.isArray(findings)) {
       const stopped = containers.flatMap(({ problem }) => problem ?? []);
-      return { findings: [...findings, ...stopped.map(asWarning)], code };
+      return { findings: [...findings, ...(await workloads), ...stopped.map(asWarning)], code };
     }
     if (isForbidden(stderr)) throw finder.missingPermission('run a command in a controller');
     failures.push(`${nameOf(container.pod)}: ${stderr || 'the doctor printed no report'}`);

@@ -469,6 +469,7 @@ objects:
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"secret/apps","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
     - fromVault = "secret/apps/{namespace}"
+    - controllersNamespace = "kubernetes-vault"
   ValidatingAdmissionPolicy kubernetes-vault-errors:
     - watched-workload = request.namespace.matches("^.*$")
     - image = "kubernetes-vault-init:VERSION"
@@ -483,6 +484,7 @@ objects:
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"secret/apps","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
     - fromVault = "secret/apps/{namespace}"
+    - controllersNamespace = "kubernetes-vault"
   ValidatingAdmissionPolicy kubernetes-vault-healing:
     - the-controllers = request.userInfo.username == "system:serviceaccount:kubernetes-vault:kubernetes-vault"
   ValidatingAdmissionPolicy kubernetes-vault-rollouts:

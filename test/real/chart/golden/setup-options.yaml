@@ -523,6 +523,7 @@ objects:
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"kv/teams","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
     - fromVault = "kv/teams/{namespace}"
+    - controllersNamespace = "kubernetes-vault"
   ValidatingAdmissionPolicy kubernetes-vault-errors:
     - watched-workload = request.namespace.matches("^.*$")
     - image = "registry.example.com/platform/kubernetes-vault-init:VERSION"
@@ -537,6 +538,7 @@ objects:
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"kv/teams","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
     - fromVault = "kv/teams/{namespace}"
+    - controllersNamespace = "kubernetes-vault"
   ValidatingAdmissionPolicy kubernetes-vault-healing:
     - the-controllers = request.userInfo.username == "system:serviceaccount:kubernetes-vault:kubernetes-vault"
   ValidatingAdmissionPolicy kubernetes-vault-rollouts:

@@ -123,7 +123,7 @@ test("injection.agentAnnotations=false removes the injector's policy and its war
   assert.deepEqual(await admitted(SERVED.variables), before[0]);
   assert.match(
     await warningsOf(ourPod({ env: 'A' })),
-    quoting('deploy/policies/pieces/workload-errors.yaml', 'has the line', / "A"/),
+    quoting('deploy/policies/pieces/malformed-lines.yaml', 'has the line', / "A"/),
   );
   await helm.uninstall();
   await until('the release is gone', async () => !(await isServed(SERVED.token, 'shop')));

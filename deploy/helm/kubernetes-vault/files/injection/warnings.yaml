@@ -11,13 +11,10 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    # The API server's defaults are written out, here and as each rule's scope. Otherwise Argo CD 3.4 and older, with
-    # server-side apply, show the policy as OutOfSync.
+    # Unlike the mutating policies, this one also sees the namespaces whose pods get no secrets, in order to say so.
     matchPolicy: Equivalent
     objectSelector: {}
-    namespaceSelector:
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, kubernetes-vault] }
+    namespaceSelector: {}
     resourceRules:
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
@@ -916,12 +913,15 @@ spec:
           ['keep-pods', 'ke+p.*pod'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
           ['containers', 'con|ainer'], ['init-port', 'port']
         ]
+    - name: typos
+      expression: |-
+        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, {'key': key,
+          'nearest': variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1])).map(one, one[0])[?0].orValue('')})
     - name: unknownAnnotations
       expression: |-
-        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
-          variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
-            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
-            .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
+        size(variables.misspelt) == 0 ? [] : variables.typos.map(typo, typo.key + ' is unknown: ' + (typo.nearest != ''
+          ? 'the nearest name is pod.boostport.com/vault-' + typo.nearest
+          : 'use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
     # The variables of our init container, if a policy or `inject` has added it and found no problem.
     - name: injectedEnv
       expression: |-
@@ -1223,19 +1223,46 @@ spec:
     # A key without our prefix may be another tool's.
     - name: misspeltRequests
       expression: |-
-        variables.unknownAnnotations.filter(message, [message.split(' ')[0]].all(key,
-          variables.canInject && key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.annotations[key]).matches('=.*[/{]') ||
-            (variables.getsNoSecrets && key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
-              ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(name, message.endsWith('/vault-' + name))))))
+        size(variables.misspelt) == 0 ? [] : variables.typos.transformList(i, typo,
+          variables.canInject && typo.key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.annotations[typo.key]).matches('=.*[/{]') ||
+            (variables.getsNoSecrets && typo.key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
+              typo.nearest in ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'])) ? [variables.unknownAnnotations[i]] : []).flatten()
     - name: requestWithoutLogin
       expression: |-
         variables.getsNoSecrets && (['env', 'secrets', 'templates'] + ['role']).exists(key, key in variables.ourAnnotations) ? [variables.whyNoLogin] : []
-    # `kubernetes-vault inject`, whose request has no operation, can serve this namespace.
-    - name: requestInKubeSystem
+    # The Injector reads its annotations from the pod too.
+    - name: misplacesInjectorRequest
       expression: |-
-        has(request.operation) && request.namespace == 'kube-system' && variables.asksUs
-          ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
+        request.kind.kind != 'Pod' && variables.canInject && !variables.asksUs && !('agent-annotations' in variables.ourAnnotations) &&
+        [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].map(outer, outer.?metadata.?annotations.orValue({})).exists(outer,
+          'vault.hashicorp.com/agent-inject' in variables.annotations
+            ? 'agent-inject' in variables.injector_agentFlags &&
+              outer.exists(key, key.startsWith('vault.hashicorp.com/agent-inject-secret-') && !(key in variables.annotations))
+            : string(outer[?'vault.hashicorp.com/agent-inject'].orValue('')).matches('^(?i)(1|t|true)$'))
+    # That is our error only where we stand in for the Injector.
+    - name: misplacedInjectorRequests
+      expression: |-
+        size(variables.misplacedAnnotations) > 0 && variables.misplacesInjectorRequest && variables.agentAnnotations &&
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
+          ? variables.misplacedAnnotations : []
+    # A setting: the controllers' namespace, which the mutating policies skip like kube-system.
+    - name: controllersNamespace
+      expression: "'kubernetes-vault'"
+    # `kubernetes-vault inject`, whose request has no operation, can serve these namespaces.
+    - name: requestInSkippedNamespace
+      expression: |-
+        has(request.operation) && request.namespace in ['kube-system', variables.controllersNamespace] && variables.asksUs
+          ? ['pods in ' + request.namespace + ' get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
           : []
+    # A variable of vault-env that no container gets. One that reads its name from a file is the app's own copy of our entry.
+    - name: overriddenVariables
+      expression: |-
+        variables.envNames.filter(name, variables.asksUs && size(variables.apps) > 0 && variables.apps.all(c, name in c.env &&
+          !c.spec.env.exists(entry, entry.?valueFrom.?fileKeyRef.?key.orValue('') == name)))
+          .map(name, 'every container that would get ' + name + ' sets it in its own env, which overrides the secret' +
+            (variables.apps.exists(c, c.spec.env.exists(entry, entry.?name.orValue('') == name && entry.?value.orValue('').contains('$(' + name + ')')))
+              ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
+              : ': remove that entry, or remove ' + name + ' from vault-env'))
 
     # The init container requires about 16Mi, even for a token alone. A limit of 0 means none.
     - name: tooLittleMemory
@@ -1244,66 +1271,115 @@ spec:
           quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('10Mi')))
           .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
 
-    # VARIABLES THAT EXPIRE. A setting: the mounts of KV engines, in addition to the one that has the namespaces' folders.
+    # SECRETS THAT EXPIRE while the app can't get a new value.
+    # A setting: the mounts of KV engines, in addition to the one that has the namespaces' folders.
     - name: kvEngines
       expression: '[]'
+    # A setting: whether the controllers delete an expiring pod that no rollout replaces.
+    - name: healing
+      expression: 'true'
     - name: kvPrefixes
       expression: |-
         (dyn(variables.kvEngines) + [string(variables.namespaceRoles[?'folder'].orValue('secret')), variables.fromVault].map(folder, folder.split('/')[0]))
           .map(mount, string(mount) + '/')
+    # A policy can't ask Vault for an engine's type, so it goes by the shape of the path: MOUNT/creds/ROLE, for example.
+    # The user name of a static role never changes. A request's name is ANNOTATION/NAME, such as secrets/db.json or as-secret/db/.
+    - name: expiringRequests
+      expression: |-
+        ['env', 'secrets', 'as-secret'].filter(key, key in variables.ourAnnotations &&
+          ['creds/', 'cred/', '/sts/', '/issue/'].exists(word, variables.ourAnnotations[key].contains(word))).map(key,
+          ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
+            .filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
+              line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
+                .map(found, found.findAll(r'[\w.$].*', 1)[0])
+                .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+                .map(path, {'path': string(path), 'line': string(line), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0]})).flatten()).flatten()
     - name: longRunningContainers
       expression: |-
         variables.containers.filter(c, variables.pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
           (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always')).map(c, c.name)
-    # The lines of vault-env and vault-as-secret from which those containers get a variable.
-    - name: variableLines
+    # What each container gets, named as the requests are. A name that ends with a slash stands for all names that begin with it.
+    - name: annotatedUses
       expression: |-
-        variables.lines.env.filter(line, variables.apps.exists(c, c.name in variables.longRunningContainers)) +
-        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][^\n]*', 100).map(line, line.trim())
-          .filter(line, [line.findAll(r'^[^\s=\[]*', 1)[0]].all(name, variables.envReferences.exists(r,
-            name in [r.secret + '/', r.secret + '/' + r.key] && r.container in variables.longRunningContainers)))
-    # A policy can't ask Vault for an engine's type, so it goes by the shape of the path: MOUNT/creds/ROLE, for example.
-    # The user name of a static role never changes.
-    - name: expiringPaths
+        variables.apps.map(c, [{'container': string(c.name), 'name': 'env/', 'form': 'variable'}, {'container': string(c.name), 'name': 'secrets/', 'form': 'file'}]).flatten() +
+        variables.containers.map(c, c.spec.?volumeMounts.orValue([]).filter(mount, mount.?name.orValue('') == 'kubernetes-vault')
+          .map(mount, string(mount.?subPath.orValue(mount.?subPathExpr.orValue('')))).map(part,
+            {'container': string(c.name), 'name': 'secrets/' + part, 'form': part == '' ? 'file' : 'subPath'})).flatten()
+    - name: referenceUses
       expression: |-
-        variables.variableLines.filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$'))
-          .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
-          .map(found, found.findAll(r'[\w.$].*', 1)[0])
-          .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+        variables.envReferences.map(r, {'container': string(r.container), 'name': 'as-secret/' + r.secret + '/' + r.key, 'form': 'variable'}) +
+        variables.volumeReaders.map(c, c.spec.volumeMounts.map(mount, [string(mount.?subPath.orValue(mount.?subPathExpr.orValue('')))].map(part,
+          variables.volumeReferences.filter(v, v.name == mount.?name.orValue('')).map(v, v.sources).flatten().map(s,
+            (size(s.items) == 0 ? [part] : s.items.filter(item, part == '' || part == item.?path.orValue('')).map(item, string(item.?key.orValue(''))))
+              .map(key, {'container': string(c.name), 'name': 'as-secret/' + s.name + '/' + key,
+                'form': part == '' ? 'file' : 'subPath', 'inVolume': '/' + mount.name + '/' + part})
+          ).flatten())[0]).flatten()).flatten()
+    # A running container keeps the first value of a variable, of a file with subPath, and of any file in a pod without a sidecar.
+    - name: fixedUses
+      expression: |-
+        (variables.annotatedUses + variables.referenceUses)
+          .filter(use, use.container in variables.longRunningContainers && (use.form != 'file' || !variables.isSidecar))
+    # Each request that such a container gets. The id tells whether an update has added it.
+    - name: expiringSecrets
+      expression: |-
+        variables.expiringRequests.map(one, variables.fixedUses.filter(use, use.name == one.name ||
+          (use.name.endsWith('/') && one.name.startsWith(use.name)) || (one.name.endsWith('/') && use.name.startsWith(one.name)))
+          .map(use, {'id': use.form + ' ' + one.path, 'path': string(one.path), 'container': string(use.container), 'form': string(use.form),
+            'whyNoRollout': one.path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
+              : !variables.rollouts ? 'rollouts are disabled in this cluster'
+              : variables.healing ? ''
+              : dyn(object).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
+              : one.line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
+              : ''})).flatten()
     - name: ignoresExpiry
       expression: variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
-    - name: undecidedPaths
+    # The containers that are restarted, or whose author accepts the expiry. An invalid vault-on-change is an error of its own.
+    - name: coveredContainers
       expression: |-
-        'on-change' in variables.ourAnnotations || variables.ignoresExpiry ? [] : variables.expiringPaths
-    # A rollout needs the controllers to keep the lease alive, and can't get ahead of a static role's rotation.
-    - name: expiryAdvice
+        variables.ignoresExpiry || !(variables.ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
+          ? variables.longRunningContainers : variables.apps.filter(c, variables.restartsOnChange).map(c, c.name)
+    # A rollout counts only where it replaces the secret in time.
+    - name: unreplacedSecrets
       expression: |-
-        variables.rollouts && variables.loginMethod == 'namespace' && variables.ourAnnotations[?'renew'].orValue('') != 'true' &&
-        request.kind.kind != 'Pod' && !variables.expiringPaths.exists(path, path.contains('/static-cred')) &&
+        variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
+    # A rollout needs the controllers to keep the lease alive.
+    - name: advisesRollout
+      expression: |-
+        variables.loginMethod == 'namespace' && variables.ourAnnotations[?'renew'].orValue('') != 'true' && request.kind.kind != 'Pod' &&
+        variables.expiringSecrets.all(one, one.whyNoRollout == '') &&
         !['strategy', 'updateStrategy'].exists(key, dyn(object).spec[?key].?type.orValue('') in ['Recreate', 'OnDelete'])
-          ? 'add pod.boostport.com/vault-on-change: rollout to the pod template' +
-            ('renew' in variables.ourAnnotations ? '' : ' (or restart, if the secret lasts less than an hour)')
-        : (variables.isSidecar || !('renew' in variables.ourAnnotations) ? '' : 'remove vault-renew, and ') +
-          'add pod.boostport.com/vault-on-change: restart to the pod template'
-    - name: willExpire
+    - name: restartAdvice
       expression: |-
-        ' will stop working while the app is running: ' + variables.expiryAdvice +
-        ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore"
-    - name: expiringVariables
+        (variables.isSidecar || !('renew' in variables.ourAnnotations) ? '' : 'remove vault-renew, and ') +
+        (variables.rollsOutOnChange ? 'change vault-on-change to restart' : 'add pod.boostport.com/vault-on-change: restart to the pod template')
+    # A message for each of unreplacedSecrets.
+    - name: expiryMessages
       expression: |-
-        size(variables.undecidedPaths) == 0 ? [] : ['the environment variable from ' + variables.undecidedPaths[0] + variables.willExpire]
+        variables.unreplacedSecrets.map(one,
+          (one.form == 'variable' ? 'the environment variable from ' + one.path
+            : 'the file from ' + one.path + (one.form == 'subPath' ? ' is never updated through subPath, and' : ' is never updated without a sidecar, and')) +
+          ' will stop working while the app is running: ' +
+          (variables.restartsOnChange ? 'add ' + one.container + ' to vault-containers, so that it is restarted'
+            : variables.rollsOutOnChange ? one.whyNoRollout + ', so ' + variables.restartAdvice
+            : !variables.advisesRollout ? variables.restartAdvice
+            : 'add pod.boostport.com/vault-on-change: rollout to the pod template' +
+              ('renew' in variables.ourAnnotations ? '' : ' (or restart, if the secret lasts less than an hour)')) +
+          ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore")
+    - name: expiryWarnings
+      expression: "size(variables.unreplacedSecrets) == 0 ? [] : [variables.expiryMessages[0]]"
 
     # THE ERRORS: the pods can't start, or would start without their secrets. Unlike `problems`, this list stops no pod.
     - name: errors
       expression: |-
-        variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin + variables.requestInKubeSystem +
+        variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin +
+        variables.misplacedInjectorRequests + variables.requestInSkippedNamespace + variables.overriddenVariables +
         (!variables.asksUs ? [] : variables.problems + variables.malformedVariables + variables.malformedFiles +
           variables.malformedDefinitions + variables.tooLittleMemory)
 
     # REMARKS, which don't make `kubernetes-vault inject` refuse a manifest.
     - name: lateAnnotations
       expression: |-
-        has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
+        has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs && size(variables.requestInSkippedNamespace) == 0
           ? ['the pod has no init container, probably because a webhook added its annotations after the admission ' +
             'policies had run: add the annotations to the manifest'] : []
     # The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
@@ -1352,17 +1428,23 @@ spec:
             : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
               .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value)) +
               variables.malformedVariables + variables.malformedFiles + variables.malformedDefinitions + variables.tooLittleMemory) +
-          (request.kind.kind == 'Pod' ? [] : variables.expiringVariables)).distinct()
+          (request.kind.kind == 'Pod' ? [] : variables.expiryWarnings)).distinct()
     - name: remarks
       expression: |-
         variables.harmlessAnnotations + variables.lateAnnotations + variables.missingAnnotations + variables.sharedHostPort +
-        variables.impossibleRollout + variables.ineffectiveAnnotations + variables.ineffectiveOnExpiry + variables.shadowedVariables +
-        variables.unreadableFiles + variables.mountedTemplates + (request.kind.kind == 'Pod' ? variables.expiringVariables : [])
+        variables.impossibleRollout + variables.ineffectiveAnnotations + variables.ineffectiveOnExpiry +
+        (size(variables.overriddenVariables) > 0 ? [] : variables.shadowedVariables) +
+        variables.unreadableFiles + variables.mountedTemplates + (request.kind.kind == 'Pod' ? variables.expiryWarnings : [])
     - name: messages
       expression: variables.warnings + variables.remarks
+    # The policy for errors admits an update of a workload that already has one. But a forced apply deletes it first.
+    - name: recreationWarning
+      expression: |-
+        request.operation == 'UPDATE' && (size(variables.errors) > 0 || (variables.asksUs && size(variables.unreplacedSecrets) > 0))
+          ? ["with such an error, this " + request.kind.kind + " can't be created again, so correct it before a forced apply or a reinstallation"] : []
   validations:
     - expression: size(variables.messages) == 0
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
-        variables.messages.slice(0, [8, size(variables.messages)].min()).join('; ')
+        (variables.messages.slice(0, [8, size(variables.messages)].min()) + variables.recreationWarning).join('; ')
       message: the kubernetes-vault annotations are invalid; run `kubernetes-vault inject` for details

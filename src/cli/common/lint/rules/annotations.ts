@@ -9,6 +9,7 @@ import {
   annotationsAskingFor,
 } from '../../../../shared/wire/annotations.ts';
 import type { StringMap } from '../../../../shared/wire/kubernetes.ts';
+import type { Admission } from '../../admission/admit.ts';
 import { originOf } from '../../manifests/origins.ts';
 import { isMapping, type ManifestObject } from '../../manifests/shapes.ts';
 import { APP_KINDS, isCustomResource, podPathOf } from '../../model/kinds.ts';
@@ -16,6 +17,7 @@ import { annotationsOf } from '../../model/workloads.ts';
 import { type Place, placesIn } from '../../references/places.ts';
 import { isRelease, VALUES_FIELDS } from '../../references/releases.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
+import { ANNOTATIONS_WITH_LINES } from '../locator.ts';
 import { MAY_CHANGE } from '../unrendered/placeholders.ts';
 import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
 
@@ -138,37 +140,34 @@ const FOREIGN_KEY = /^(?!.*b[ost]{2,5}p).*\//i;
 const SIMILAR_KEY = /v[aul]+t|\/(env|secrets?|templates?|(app)?role)$/i;
 
 export function unknownAnnotations(planned: PlannedPod): Finding[] {
-  const { unknownAnnotations, misspeltRequests } = planned.warnings;
-  return unknownAnnotations.map((message) => {
-    const found = unknownAnnotation(message, annotationsOf(planned.pod), isServed(planned));
-    return misspeltRequests.includes(message)
-      ? mistake('unknown-annotation', found.message)
-      : found;
+  return typoFindings(planned.warnings, annotationsOf(planned.pod), isServed(planned));
+}
+
+export function typoFindings(
+  { typos, unknownAnnotations, misspeltRequests }: Admission['warnings'],
+  annotations: StringMap,
+  hasRequest: boolean,
+): Finding[] {
+  return typos.map(({ key, nearest: hinted }, index) => {
+    const remark = unknownAnnotations[index] ?? '';
+    if (FOREIGN_KEY.test(key)) return note(remark);
+    const name = hinted || nearestAnnotation(key);
+    const nearest = name ? `${ANNOTATION_PREFIX}vault-${name}` : '';
+    const message = nearest ? `${key} is unknown: the nearest name is ${nearest}` : remark;
+    const isTypo = nearest !== '' && SIMILAR_KEY.test(key);
+    const hasLines = /=[^=\n]*[/{]/.test(text(annotations[key]) ?? '');
+    const losesRequest = isTypo && REQUESTS.includes(nearest) && !hasRequest;
+    if (hasLines || losesRequest || misspeltRequests.includes(remark))
+      return mistake('unknown-annotation', message);
+    return isTypo ? warning('unknown-annotation', message) : note(message);
   });
 }
 
-/** @param remark the policy's warning, which begins with the key */
-export function unknownAnnotation(
-  remark: string,
-  annotations: StringMap,
-  hasRequest: boolean,
-): Finding {
-  const [key = ''] = remark.split(' ', 1);
-  if (FOREIGN_KEY.test(key)) return note(remark);
-  const message = remark.replace(/(?<=is unknown: )use .*/, (list) => typoAdvice(key) ?? list);
-  const nearest = SIMILAR_KEY.test(key) && /the nearest name is (\S+)$/.exec(message)?.[1];
-  const hasLines = /=[^=\n]*[/{]/.test(text(annotations[key]) ?? '');
-  const losesRequest = nearest && REQUESTS.includes(nearest) && !hasRequest;
-  if (hasLines || losesRequest) return mistake('unknown-annotation', message);
-  return nearest ? warning('unknown-annotation', message) : note(message);
-}
-
 /** The policy has only patterns for the usual misspellings, because CEL can't compute an edit distance. */
-function typoAdvice(key: string): string | undefined {
+function nearestAnnotation(key: string): string | undefined {
   const withoutPrefix = (name: string): string => name.replace(/^(.*\/)?(vault-)?/, '');
   const names = AUTHORS_ANNOTATIONS.map(({ name }) => withoutPrefix(name));
-  const nearest = nearestName(withoutPrefix(key), names);
-  return nearest && `the nearest name is ${ANNOTATION_PREFIX}vault-${nearest}`;
+  return nearestName(withoutPrefix(key), names);
 }
 
 export function unusablePorts({ pod }: PlannedPod): Finding[] {
@@ -198,6 +197,11 @@ export function ignoredAnnotations({ warnings }: PlannedPod): Finding[] {
 
 export function injectorAnnotations(planned: PlannedPod): Finding[] {
   const key = 'vault.hashicorp.com/agent-inject';
+  // The check doesn't know whether the namespace has our label, but the Injector would ignore such a request too.
+  if (planned.warnings.misplacesInjectorRequest) {
+    const message = `the Vault Agent Injector's annotations have no effect outside the pod template: move them there`;
+    return [mistake('misplaced-annotation', message)];
+  }
   const value = text(annotationsOf(planned.pod)[key]) ?? '';
   if (!/^(1|t|true)$/i.test(value) || isServed(planned)) return [];
   return [
@@ -210,19 +214,16 @@ export function injectorAnnotations(planned: PlannedPod): Finding[] {
 }
 
 /** The API server never denies a bare pod. */
-export function expiringVariables({
-  policy,
-  warnings,
-  object,
-  locate,
-  pod,
-}: PlannedPod): Finding[] {
-  if (!policy.asksUs || warnings.expiringVariables.length === 0) return [];
-  const origin = locate.annotation(
-    ANNOTATION.env in annotationsOf(pod) ? ANNOTATION.env : ANNOTATION.asSecret,
-  );
+export function expiringSecrets({ policy, warnings, object, locate, pod }: PlannedPod): Finding[] {
+  if (!policy.asksUs || warnings.expiryWarnings.length === 0) return [];
+  const key = ANNOTATIONS_WITH_LINES.find((one) => one in annotationsOf(pod));
+  const origin = locate.annotation(key ?? ANNOTATION.env);
   const toFinding = object.kind === 'Pod' ? warning : mistake;
-  return warnings.expiringVariables.map((one) => toFinding('expiring-variable', one, origin));
+  return warnings.expiryWarnings.map((one) => toFinding('expiring-variable', one, origin));
+}
+
+export function overriddenVariables({ warnings }: PlannedPod): Finding[] {
+  return warnings.overriddenVariables.map((one) => mistake('shadowed-variable', one));
 }
 
 export function mountedTemplates({ warnings }: PlannedPod): Finding[] {
@@ -231,8 +232,8 @@ export function mountedTemplates({ warnings }: PlannedPod): Finding[] {
 
 /** A remark is a warning if the app may not get a value. */
 export function policyRemarks({ warnings }: PlannedPod): Finding[] {
-  const { harmlessAnnotations, expiringVariables, mountedTemplates } = warnings;
-  const haveOwnRule = [...harmlessAnnotations, ...expiringVariables, ...mountedTemplates];
+  const { harmlessAnnotations, expiryWarnings, mountedTemplates } = warnings;
+  const haveOwnRule = [...harmlessAnnotations, ...expiryWarnings, ...mountedTemplates];
   return warnings.remarks.flatMap((one) => {
     if (haveOwnRule.includes(one)) return [];
     if (warnings.shadowedVariables.includes(one)) return warning('shadowed-variable', one);

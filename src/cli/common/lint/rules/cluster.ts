@@ -112,8 +112,7 @@ function asksOnlyByAnnotation({ policy, inputs }: PlannedPod): boolean {
 export function unservedNamespace(pod: PlannedPod): Finding[] {
   const { namespace, target } = pod;
   if (!(asksOnlyByAnnotation(pod) && isLeftAlone({ ...target, namespace }))) return [];
-  const isDenied =
-    namespace === 'kube-system' && !pod.wasInjected && !hasAssumedNamespace(pod.original, target);
+  const isDenied = !pod.wasInjected && !hasAssumedNamespace(pod.original, target);
   return [
     (isDenied ? mistake : warning)(
       'unserved-namespace',

@@ -16,7 +16,7 @@ import { DEFAULT_LAYOUT } from '../../model/target.ts';
 import { workloadsIn } from '../../model/workloads.ts';
 import { NEARLY_PREFIX, namesSecret } from '../../references/places.ts';
 import { type Finding, mistake, note, unchecked } from '../finding.ts';
-import { notAString, unknownAnnotation, unusablePort } from '../rules/annotations.ts';
+import { notAString, typoFindings, unusablePort } from '../rules/annotations.ts';
 import { withOwnExample } from '../rules/rule.ts';
 import { keyOf, type Node } from './nodes.ts';
 import { finalLinesOf, MAY_CHANGE } from './placeholders.ts';
@@ -103,9 +103,9 @@ function unknownKey(key: string, value: string, isServed: boolean): Finding[] {
     metadata: { annotations: { [key]: value } },
     spec: { containers: [] },
   };
-  return workloadsIn(pod, () => 'default')
-    .flatMap((workload) => admit(workload, DEFAULT_LAYOUT).warnings.unknownAnnotations)
-    .map((message) => unknownAnnotation(message, { [key]: value }, isServed));
+  return workloadsIn(pod, () => 'default').flatMap((workload) =>
+    typoFindings(admit(workload, DEFAULT_LAYOUT).warnings, { [key]: value }, isServed),
+  );
 }
 
 function invalidFormat(name: string, value: string, where: string): Finding[] {

@@ -1,6 +1,6 @@
 # Written by `make generate` from deploy/policies/errors.yaml and its pieces. Change those.
 #
-# Denies a workload whose pods can't start, would start without their secrets, or would outlive a variable. It denies
+# Denies a workload whose pods can't start, would start without their secrets, or would outlive a secret. It denies
 # only the request that introduces an error, so a workload that already has one can be scaled, restarted and deleted.
 # If one of its expressions fails, it denies nothing.
 apiVersion: admissionregistration.k8s.io/v1
@@ -14,12 +14,11 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    # Pods are never denied, so that an evicted one always returns.
+    # Unlike the mutating policies, this one also sees the namespaces whose pods get no secrets, in order to say so.
     matchPolicy: Equivalent
     objectSelector: {}
-    namespaceSelector:
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kubernetes-vault] }
+    namespaceSelector: {}
+    # Pods are never denied, so that an evicted one always returns.
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
       - { apiGroups: [argoproj.io], apiVersions: [v1alpha1], operations: [CREATE, UPDATE], resources: [rollouts], scope: '*' }
@@ -36,6 +35,11 @@ spec:
         object.metadata.?labels[?'velero.io/restore-name'].orValue('') in
           ['', request.operation == 'CREATE' ? '' : oldObject.metadata.?labels[?'velero.io/restore-name'].orValue('')] &&
         !object.metadata.?annotations[?'helm.sh/hook'].orValue('').matches('delete|rollback')
+    # If `kubectl apply --force` has deleted a workload and can't create the new one, it puts the old one back. Only such an
+    # object arrives with a manager of its status, because `kubectl get` omits the managers.
+    - name: not-put-back
+      expression: |-
+        request.operation != 'CREATE' || !dyn(object).metadata.?managedFields.orValue([]).exists(entry, entry.?subresource.orValue('') == 'status')
   # The components of kustomize set these in every validating policy.
   # keep agentAnnotations fromVault
   variables:
@@ -443,6 +447,14 @@ spec:
           : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
         variables.referenceProblems + variables.loginProblems + variables.formatProblems + variables.onChangeProblems
 
+    # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
+    - name: injector_agent
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
+          .transformMapEntry(i, key, {key.substring(size('vault.hashicorp.com/')): string(variables.annotations[key])})
+    - name: injector_agentFlags
+      expression: variables.injector_agent.filter(key, variables.injector_agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
+
     # IGNORED ANNOTATIONS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
     - name: misspelt
       expression: |-
@@ -474,12 +486,15 @@ spec:
           ['keep-pods', 'ke+p.*pod'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
           ['containers', 'con|ainer'], ['init-port', 'port']
         ]
+    - name: typos
+      expression: |-
+        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, {'key': key,
+          'nearest': variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1])).map(one, one[0])[?0].orValue('')})
     - name: unknownAnnotations
       expression: |-
-        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
-          variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
-            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
-            .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
+        size(variables.misspelt) == 0 ? [] : variables.typos.map(typo, typo.key + ' is unknown: ' + (typo.nearest != ''
+          ? 'the nearest name is pod.boostport.com/vault-' + typo.nearest
+          : 'use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
 
     - name: whyNoLogin
       expression: |-
@@ -562,19 +577,46 @@ spec:
     # A key without our prefix may be another tool's.
     - name: misspeltRequests
       expression: |-
-        variables.unknownAnnotations.filter(message, [message.split(' ')[0]].all(key,
-          variables.canInject && key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.annotations[key]).matches('=.*[/{]') ||
-            (variables.getsNoSecrets && key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
-              ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(name, message.endsWith('/vault-' + name))))))
+        size(variables.misspelt) == 0 ? [] : variables.typos.transformList(i, typo,
+          variables.canInject && typo.key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.annotations[typo.key]).matches('=.*[/{]') ||
+            (variables.getsNoSecrets && typo.key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
+              typo.nearest in ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'])) ? [variables.unknownAnnotations[i]] : []).flatten()
     - name: requestWithoutLogin
       expression: |-
         variables.getsNoSecrets && (['env', 'secrets', 'templates'] + ['role']).exists(key, key in variables.ourAnnotations) ? [variables.whyNoLogin] : []
-    # `kubernetes-vault inject`, whose request has no operation, can serve this namespace.
-    - name: requestInKubeSystem
+    # The Injector reads its annotations from the pod too.
+    - name: misplacesInjectorRequest
       expression: |-
-        has(request.operation) && request.namespace == 'kube-system' && variables.asksUs
-          ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
+        request.kind.kind != 'Pod' && variables.canInject && !variables.asksUs && !('agent-annotations' in variables.ourAnnotations) &&
+        [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].map(outer, outer.?metadata.?annotations.orValue({})).exists(outer,
+          'vault.hashicorp.com/agent-inject' in variables.annotations
+            ? 'agent-inject' in variables.injector_agentFlags &&
+              outer.exists(key, key.startsWith('vault.hashicorp.com/agent-inject-secret-') && !(key in variables.annotations))
+            : string(outer[?'vault.hashicorp.com/agent-inject'].orValue('')).matches('^(?i)(1|t|true)$'))
+    # That is our error only where we stand in for the Injector.
+    - name: misplacedInjectorRequests
+      expression: |-
+        size(variables.misplacedAnnotations) > 0 && variables.misplacesInjectorRequest && variables.agentAnnotations &&
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
+          ? variables.misplacedAnnotations : []
+    # A setting: the controllers' namespace, which the mutating policies skip like kube-system.
+    - name: controllersNamespace
+      expression: "'kubernetes-vault'"
+    # `kubernetes-vault inject`, whose request has no operation, can serve these namespaces.
+    - name: requestInSkippedNamespace
+      expression: |-
+        has(request.operation) && request.namespace in ['kube-system', variables.controllersNamespace] && variables.asksUs
+          ? ['pods in ' + request.namespace + ' get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
           : []
+    # A variable of vault-env that no container gets. One that reads its name from a file is the app's own copy of our entry.
+    - name: overriddenVariables
+      expression: |-
+        variables.envNames.filter(name, variables.asksUs && size(variables.apps) > 0 && variables.apps.all(c, name in c.env &&
+          !c.spec.env.exists(entry, entry.?valueFrom.?fileKeyRef.?key.orValue('') == name)))
+          .map(name, 'every container that would get ' + name + ' sets it in its own env, which overrides the secret' +
+            (variables.apps.exists(c, c.spec.env.exists(entry, entry.?name.orValue('') == name && entry.?value.orValue('').contains('$(' + name + ')')))
+              ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
+              : ': remove that entry, or remove ' + name + ' from vault-env'))
 
     # The init container requires about 16Mi, even for a token alone. A limit of 0 means none.
     - name: tooLittleMemory
@@ -583,56 +625,106 @@ spec:
           quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('10Mi')))
           .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
 
-    # VARIABLES THAT EXPIRE. A setting: the mounts of KV engines, in addition to the one that has the namespaces' folders.
+    # SECRETS THAT EXPIRE while the app can't get a new value.
+    # A setting: the mounts of KV engines, in addition to the one that has the namespaces' folders.
     - name: kvEngines
       expression: '[]'
+    # A setting: whether the controllers delete an expiring pod that no rollout replaces.
+    - name: healing
+      expression: 'true'
     - name: kvPrefixes
       expression: |-
         (dyn(variables.kvEngines) + [string(variables.namespaceRoles[?'folder'].orValue('secret')), variables.fromVault].map(folder, folder.split('/')[0]))
           .map(mount, string(mount) + '/')
+    # A policy can't ask Vault for an engine's type, so it goes by the shape of the path: MOUNT/creds/ROLE, for example.
+    # The user name of a static role never changes. A request's name is ANNOTATION/NAME, such as secrets/db.json or as-secret/db/.
+    - name: expiringRequests
+      expression: |-
+        ['env', 'secrets', 'as-secret'].filter(key, key in variables.ourAnnotations &&
+          ['creds/', 'cred/', '/sts/', '/issue/'].exists(word, variables.ourAnnotations[key].contains(word))).map(key,
+          ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
+            .filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
+              line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
+                .map(found, found.findAll(r'[\w.$].*', 1)[0])
+                .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+                .map(path, {'path': string(path), 'line': string(line), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0]})).flatten()).flatten()
     - name: longRunningContainers
       expression: |-
         variables.containers.filter(c, variables.pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
           (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always')).map(c, c.name)
-    # The lines of vault-env and vault-as-secret from which those containers get a variable.
-    - name: variableLines
+    # What each container gets, named as the requests are. A name that ends with a slash stands for all names that begin with it.
+    - name: annotatedUses
       expression: |-
-        variables.lines.env.filter(line, variables.apps.exists(c, c.name in variables.longRunningContainers)) +
-        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][^\n]*', 100).map(line, line.trim())
-          .filter(line, [line.findAll(r'^[^\s=\[]*', 1)[0]].all(name, variables.envReferences.exists(r,
-            name in [r.secret + '/', r.secret + '/' + r.key] && r.container in variables.longRunningContainers)))
-    # A policy can't ask Vault for an engine's type, so it goes by the shape of the path: MOUNT/creds/ROLE, for example.
-    # The user name of a static role never changes.
-    - name: expiringPaths
+        variables.apps.map(c, [{'container': string(c.name), 'name': 'env/', 'form': 'variable'}, {'container': string(c.name), 'name': 'secrets/', 'form': 'file'}]).flatten() +
+        variables.containers.map(c, c.spec.?volumeMounts.orValue([]).filter(mount, mount.?name.orValue('') == 'kubernetes-vault')
+          .map(mount, string(mount.?subPath.orValue(mount.?subPathExpr.orValue('')))).map(part,
+            {'container': string(c.name), 'name': 'secrets/' + part, 'form': part == '' ? 'file' : 'subPath'})).flatten()
+    - name: referenceUses
       expression: |-
-        variables.variableLines.filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$'))
-          .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
-          .map(found, found.findAll(r'[\w.$].*', 1)[0])
-          .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+        variables.envReferences.map(r, {'container': string(r.container), 'name': 'as-secret/' + r.secret + '/' + r.key, 'form': 'variable'}) +
+        variables.volumeReaders.map(c, c.spec.volumeMounts.map(mount, [string(mount.?subPath.orValue(mount.?subPathExpr.orValue('')))].map(part,
+          variables.volumeReferences.filter(v, v.name == mount.?name.orValue('')).map(v, v.sources).flatten().map(s,
+            (size(s.items) == 0 ? [part] : s.items.filter(item, part == '' || part == item.?path.orValue('')).map(item, string(item.?key.orValue(''))))
+              .map(key, {'container': string(c.name), 'name': 'as-secret/' + s.name + '/' + key,
+                'form': part == '' ? 'file' : 'subPath', 'inVolume': '/' + mount.name + '/' + part})
+          ).flatten())[0]).flatten()).flatten()
+    # A running container keeps the first value of a variable, of a file with subPath, and of any file in a pod without a sidecar.
+    - name: fixedUses
+      expression: |-
+        (variables.annotatedUses + variables.referenceUses)
+          .filter(use, use.container in variables.longRunningContainers && (use.form != 'file' || !variables.isSidecar))
+    # Each request that such a container gets. The id tells whether an update has added it.
+    - name: expiringSecrets
+      expression: |-
+        variables.expiringRequests.map(one, variables.fixedUses.filter(use, use.name == one.name ||
+          (use.name.endsWith('/') && one.name.startsWith(use.name)) || (one.name.endsWith('/') && use.name.startsWith(one.name)))
+          .map(use, {'id': use.form + ' ' + one.path, 'path': string(one.path), 'container': string(use.container), 'form': string(use.form),
+            'whyNoRollout': one.path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
+              : !variables.rollouts ? 'rollouts are disabled in this cluster'
+              : variables.healing ? ''
+              : dyn(object).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
+              : one.line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
+              : ''})).flatten()
     - name: ignoresExpiry
       expression: variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
-    - name: undecidedPaths
+    # The containers that are restarted, or whose author accepts the expiry. An invalid vault-on-change is an error of its own.
+    - name: coveredContainers
       expression: |-
-        'on-change' in variables.ourAnnotations || variables.ignoresExpiry ? [] : variables.expiringPaths
-    # A rollout needs the controllers to keep the lease alive, and can't get ahead of a static role's rotation.
-    - name: expiryAdvice
+        variables.ignoresExpiry || !(variables.ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
+          ? variables.longRunningContainers : variables.apps.filter(c, variables.restartsOnChange).map(c, c.name)
+    # A rollout counts only where it replaces the secret in time.
+    - name: unreplacedSecrets
       expression: |-
-        variables.rollouts && variables.loginMethod == 'namespace' && variables.ourAnnotations[?'renew'].orValue('') != 'true' &&
-        request.kind.kind != 'Pod' && !variables.expiringPaths.exists(path, path.contains('/static-cred')) &&
+        variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
+    # A rollout needs the controllers to keep the lease alive.
+    - name: advisesRollout
+      expression: |-
+        variables.loginMethod == 'namespace' && variables.ourAnnotations[?'renew'].orValue('') != 'true' && request.kind.kind != 'Pod' &&
+        variables.expiringSecrets.all(one, one.whyNoRollout == '') &&
         !['strategy', 'updateStrategy'].exists(key, dyn(object).spec[?key].?type.orValue('') in ['Recreate', 'OnDelete'])
-          ? 'add pod.boostport.com/vault-on-change: rollout to the pod template' +
-            ('renew' in variables.ourAnnotations ? '' : ' (or restart, if the secret lasts less than an hour)')
-        : (variables.isSidecar || !('renew' in variables.ourAnnotations) ? '' : 'remove vault-renew, and ') +
-          'add pod.boostport.com/vault-on-change: restart to the pod template'
-    - name: willExpire
+    - name: restartAdvice
       expression: |-
-        ' will stop working while the app is running: ' + variables.expiryAdvice +
-        ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore"
+        (variables.isSidecar || !('renew' in variables.ourAnnotations) ? '' : 'remove vault-renew, and ') +
+        (variables.rollsOutOnChange ? 'change vault-on-change to restart' : 'add pod.boostport.com/vault-on-change: restart to the pod template')
+    # A message for each of unreplacedSecrets.
+    - name: expiryMessages
+      expression: |-
+        variables.unreplacedSecrets.map(one,
+          (one.form == 'variable' ? 'the environment variable from ' + one.path
+            : 'the file from ' + one.path + (one.form == 'subPath' ? ' is never updated through subPath, and' : ' is never updated without a sidecar, and')) +
+          ' will stop working while the app is running: ' +
+          (variables.restartsOnChange ? 'add ' + one.container + ' to vault-containers, so that it is restarted'
+            : variables.rollsOutOnChange ? one.whyNoRollout + ', so ' + variables.restartAdvice
+            : !variables.advisesRollout ? variables.restartAdvice
+            : 'add pod.boostport.com/vault-on-change: rollout to the pod template' +
+              ('renew' in variables.ourAnnotations ? '' : ' (or restart, if the secret lasts less than an hour)')) +
+          ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore")
 
     # THE ERRORS: the pods can't start, or would start without their secrets. Unlike `problems`, this list stops no pod.
     - name: errors
       expression: |-
-        variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin + variables.requestInKubeSystem +
+        variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin +
+        variables.misplacedInjectorRequests + variables.requestInSkippedNamespace + variables.overriddenVariables +
         (!variables.asksUs ? [] : variables.problems + variables.malformedVariables + variables.malformedFiles +
           variables.malformedDefinitions + variables.tooLittleMemory)
 
@@ -904,6 +996,12 @@ spec:
         (size(variables.old_apps) * size(variables.old_envNames) <= 2000 ? []
           : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
         variables.old_referenceProblems + variables.old_loginProblems + variables.old_formatProblems + variables.old_onChangeProblems
+    - name: old_injector_agent
+      expression: |-
+        variables.old_annotations.map(key, string(key)).filter(key, key.startsWith('vault.hashicorp.com/')).sort()
+          .transformMapEntry(i, key, {key.substring(size('vault.hashicorp.com/')): string(variables.old_annotations[key])})
+    - name: old_injector_agentFlags
+      expression: variables.old_injector_agent.filter(key, variables.old_injector_agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
     - name: old_misspelt
       expression: |-
         variables.old_annotations.map(key, string(key)).filter(key,
@@ -922,12 +1020,15 @@ spec:
           ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.old_annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+    - name: old_typos
+      expression: |-
+        variables.old_misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, {'key': key,
+          'nearest': variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1])).map(one, one[0])[?0].orValue('')})
     - name: old_unknownAnnotations
       expression: |-
-        variables.old_misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
-          variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
-            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
-            .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
+        size(variables.old_misspelt) == 0 ? [] : variables.old_typos.map(typo, typo.key + ' is unknown: ' + (typo.nearest != ''
+          ? 'the nearest name is pod.boostport.com/vault-' + typo.nearest
+          : 'use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
     - name: old_whyNoLogin
       expression: |-
         'role' in variables.old_ourAnnotations && size(variables.login) == 0
@@ -985,57 +1086,119 @@ spec:
           ? variables.old_misplacedAnnotations : []
     - name: old_misspeltRequests
       expression: |-
-        variables.old_unknownAnnotations.filter(message, [message.split(' ')[0]].all(key,
-          variables.old_canInject && key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.old_annotations[key]).matches('=.*[/{]') ||
-            (variables.old_getsNoSecrets && key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
-              ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(name, message.endsWith('/vault-' + name))))))
+        size(variables.old_misspelt) == 0 ? [] : variables.old_typos.transformList(i, typo,
+          variables.old_canInject && typo.key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.old_annotations[typo.key]).matches('=.*[/{]') ||
+            (variables.old_getsNoSecrets && typo.key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
+              typo.nearest in ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'])) ? [variables.old_unknownAnnotations[i]] : []).flatten()
     - name: old_requestWithoutLogin
       expression: |-
         variables.old_getsNoSecrets && (['env', 'secrets', 'templates'] + ['role']).exists(key, key in variables.old_ourAnnotations) ? [variables.old_whyNoLogin] : []
-    - name: old_requestInKubeSystem
+    - name: old_misplacesInjectorRequest
       expression: |-
-        has(request.operation) && request.namespace == 'kube-system' && variables.old_asksUs
-          ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
+        request.kind.kind != 'Pod' && variables.old_canInject && !variables.old_asksUs && !('agent-annotations' in variables.old_ourAnnotations) &&
+        [dyn(oldObject), dyn(oldObject).spec.?jobTemplate.orValue({})].map(outer, outer.?metadata.?annotations.orValue({})).exists(outer,
+          'vault.hashicorp.com/agent-inject' in variables.old_annotations
+            ? 'agent-inject' in variables.old_injector_agentFlags &&
+              outer.exists(key, key.startsWith('vault.hashicorp.com/agent-inject-secret-') && !(key in variables.old_annotations))
+            : string(outer[?'vault.hashicorp.com/agent-inject'].orValue('')).matches('^(?i)(1|t|true)$'))
+    - name: old_misplacedInjectorRequests
+      expression: |-
+        size(variables.old_misplacedAnnotations) > 0 && variables.old_misplacesInjectorRequest && variables.agentAnnotations &&
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
+          ? variables.old_misplacedAnnotations : []
+    - name: old_requestInSkippedNamespace
+      expression: |-
+        has(request.operation) && request.namespace in ['kube-system', variables.controllersNamespace] && variables.old_asksUs
+          ? ['pods in ' + request.namespace + ' get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
           : []
+    - name: old_overriddenVariables
+      expression: |-
+        variables.old_envNames.filter(name, variables.old_asksUs && size(variables.old_apps) > 0 && variables.old_apps.all(c, name in c.env &&
+          !c.spec.env.exists(entry, entry.?valueFrom.?fileKeyRef.?key.orValue('') == name)))
+          .map(name, 'every container that would get ' + name + ' sets it in its own env, which overrides the secret' +
+            (variables.old_apps.exists(c, c.spec.env.exists(entry, entry.?name.orValue('') == name && entry.?value.orValue('').contains('$(' + name + ')')))
+              ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
+              : ': remove that entry, or remove ' + name + ' from vault-env'))
     - name: old_tooLittleMemory
       expression: |-
         [variables.old_ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.old_formatProblems) == 0 &&
           quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('10Mi')))
           .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
+    - name: old_expiringRequests
+      expression: |-
+        ['env', 'secrets', 'as-secret'].filter(key, key in variables.old_ourAnnotations &&
+          ['creds/', 'cred/', '/sts/', '/issue/'].exists(word, variables.old_ourAnnotations[key].contains(word))).map(key,
+          ('\n' + variables.old_ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
+            .filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
+              line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
+                .map(found, found.findAll(r'[\w.$].*', 1)[0])
+                .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+                .map(path, {'path': string(path), 'line': string(line), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0]})).flatten()).flatten()
     - name: old_longRunningContainers
       expression: |-
         variables.old_containers.filter(c, variables.old_pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
           (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always')).map(c, c.name)
-    - name: old_variableLines
+    - name: old_annotatedUses
       expression: |-
-        variables.old_lines.env.filter(line, variables.old_apps.exists(c, c.name in variables.old_longRunningContainers)) +
-        ('\n' + variables.old_ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][^\n]*', 100).map(line, line.trim())
-          .filter(line, [line.findAll(r'^[^\s=\[]*', 1)[0]].all(name, variables.old_envReferences.exists(r,
-            name in [r.secret + '/', r.secret + '/' + r.key] && r.container in variables.old_longRunningContainers)))
-    - name: old_expiringPaths
+        variables.old_apps.map(c, [{'container': string(c.name), 'name': 'env/', 'form': 'variable'}, {'container': string(c.name), 'name': 'secrets/', 'form': 'file'}]).flatten() +
+        variables.old_containers.map(c, c.spec.?volumeMounts.orValue([]).filter(mount, mount.?name.orValue('') == 'kubernetes-vault')
+          .map(mount, string(mount.?subPath.orValue(mount.?subPathExpr.orValue('')))).map(part,
+            {'container': string(c.name), 'name': 'secrets/' + part, 'form': part == '' ? 'file' : 'subPath'})).flatten()
+    - name: old_referenceUses
       expression: |-
-        variables.old_variableLines.filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$'))
-          .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
-          .map(found, found.findAll(r'[\w.$].*', 1)[0])
-          .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+        variables.old_envReferences.map(r, {'container': string(r.container), 'name': 'as-secret/' + r.secret + '/' + r.key, 'form': 'variable'}) +
+        variables.old_volumeReaders.map(c, c.spec.volumeMounts.map(mount, [string(mount.?subPath.orValue(mount.?subPathExpr.orValue('')))].map(part,
+          variables.old_volumeReferences.filter(v, v.name == mount.?name.orValue('')).map(v, v.sources).flatten().map(s,
+            (size(s.items) == 0 ? [part] : s.items.filter(item, part == '' || part == item.?path.orValue('')).map(item, string(item.?key.orValue(''))))
+              .map(key, {'container': string(c.name), 'name': 'as-secret/' + s.name + '/' + key,
+                'form': part == '' ? 'file' : 'subPath', 'inVolume': '/' + mount.name + '/' + part})
+          ).flatten())[0]).flatten()).flatten()
+    - name: old_fixedUses
+      expression: |-
+        (variables.old_annotatedUses + variables.old_referenceUses)
+          .filter(use, use.container in variables.old_longRunningContainers && (use.form != 'file' || !variables.old_isSidecar))
+    - name: old_expiringSecrets
+      expression: |-
+        variables.old_expiringRequests.map(one, variables.old_fixedUses.filter(use, use.name == one.name ||
+          (use.name.endsWith('/') && one.name.startsWith(use.name)) || (one.name.endsWith('/') && use.name.startsWith(one.name)))
+          .map(use, {'id': use.form + ' ' + one.path, 'path': string(one.path), 'container': string(use.container), 'form': string(use.form),
+            'whyNoRollout': one.path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
+              : !variables.rollouts ? 'rollouts are disabled in this cluster'
+              : variables.healing ? ''
+              : dyn(oldObject).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
+              : one.line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
+              : ''})).flatten()
     - name: old_ignoresExpiry
       expression: variables.old_ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
+    - name: old_coveredContainers
+      expression: |-
+        variables.old_ignoresExpiry || !(variables.old_ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
+          ? variables.old_longRunningContainers : variables.old_apps.filter(c, variables.old_restartsOnChange).map(c, c.name)
+    - name: old_unreplacedSecrets
+      expression: |-
+        variables.old_expiringSecrets.filter(one, !(one.container in variables.old_coveredContainers) && (!variables.old_rollsOutOnChange || one.whyNoRollout != ''))
     - name: old_errors
       expression: |-
-        variables.old_misplacedRequests + variables.old_misspeltRequests + variables.old_requestWithoutLogin + variables.old_requestInKubeSystem +
+        variables.old_misplacedRequests + variables.old_misspeltRequests + variables.old_requestWithoutLogin +
+        variables.old_misplacedInjectorRequests + variables.old_requestInSkippedNamespace + variables.old_overriddenVariables +
         (!variables.old_asksUs ? [] : variables.old_problems + variables.old_malformedVariables + variables.old_malformedFiles +
           variables.old_malformedDefinitions + variables.old_tooLittleMemory)
 
-    # A rollback replaces the whole template. So a workload may lose vault-on-change again as long as it gets no new path,
-    # and one with vault-on-expiry: ignore may return to any revision.
-    - name: newPaths
+    # A rollback replaces the whole template. So a workload may lose vault-on-change again as long as it gets no new secret
+    # that expires, and one with vault-on-expiry: ignore may return to any revision.
+    - name: knownSecrets
       expression: |-
-        !variables.asksUs ? [] : variables.undecidedPaths.filter(path,
-          request.operation == 'CREATE' || !(variables.old_ignoresExpiry || path in variables.old_expiringPaths))
+        request.operation == 'CREATE' ? []
+        : (variables.old_ignoresExpiry ? variables.unreplacedSecrets
+          : 'on-change' in variables.ourAnnotations ? variables.old_unreplacedSecrets : variables.old_expiringSecrets).map(one, one.id)
+    - name: newlyExpiring
+      expression: |-
+        !variables.asksUs ? []
+        : variables.unreplacedSecrets.transformList(i, one, one.id in variables.knownSecrets ? [] : [variables.expiryMessages[i]]).flatten()
     - name: newErrors
       expression: |-
         variables.errors.filter(error, request.operation == 'CREATE' || !(error in variables.old_errors)) +
-        (size(variables.newPaths) == 0 ? [] : ['the environment variable from ' + variables.newPaths[0] + variables.willExpire])
+        (size(variables.newlyExpiring) == 0 ? [] : [variables.newlyExpiring[0]])
   validations:
     - expression: size(variables.newErrors) == 0
       # The default is Invalid, on which `kubectl apply --force`, Flux and Argo CD may delete the running workload.

@@ -727,12 +727,15 @@ spec:
           ['keep-pods', 'ke+p.*pod'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
           ['containers', 'con|ainer'], ['init-port', 'port']
         ]
+    - name: typos
+      expression: |-
+        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, {'key': key,
+          'nearest': variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1])).map(one, one[0])[?0].orValue('')})
     - name: unknownAnnotations
       expression: |-
-        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
-          variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
-            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
-            .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
+        size(variables.misspelt) == 0 ? [] : variables.typos.map(typo, typo.key + ' is unknown: ' + (typo.nearest != ''
+          ? 'the nearest name is pod.boostport.com/vault-' + typo.nearest
+          : 'use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
     # The variables of our init container, if a policy or `inject` has added it and found no problem.
     - name: injectedEnv
       expression: |-

@@ -12,12 +12,12 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
-    # Pods are never denied, so that an evicted one always returns.
     matchPolicy: Equivalent
     objectSelector: {}
     namespaceSelector:
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kubernetes-vault] }
+    # Pods are never denied, so that an evicted one always returns.
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
       - { apiGroups: [argoproj.io], apiVersions: [v1alpha1], operations: [CREATE, UPDATE], resources: [rollouts], scope: '*' }
@@ -34,6 +34,11 @@ spec:
         object.metadata.?labels[?'velero.io/restore-name'].orValue('') in
           ['', request.operation == 'CREATE' ? '' : oldObject.metadata.?labels[?'velero.io/restore-name'].orValue('')] &&
         !object.metadata.?annotations[?'helm.sh/hook'].orValue('').matches('delete|rollback')
+    # If `kubectl apply --force` has deleted a workload and can't create the new one, it puts the old one back. Only such an
+    # object arrives with a manager of its status, because `kubectl get` omits the managers.
+    - name: not-put-back
+      expression: |-
+        request.operation != 'CREATE' || !dyn(object).metadata.?managedFields.orValue([]).exists(entry, entry.?subresource.orValue('') == 'status')
     # Helm doesn't always pass its hooks to a post-renderer.
     - name: no-hook
       expression: "!('helm.sh/hook' in object.metadata.?annotations.orValue({}))"

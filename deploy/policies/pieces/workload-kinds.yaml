@@ -1,9 +1,4 @@
 # Pods are never denied, so that an evicted one always returns.
-matchPolicy: Equivalent
-objectSelector: {}
-namespaceSelector:
-  matchExpressions:
-    - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kubernetes-vault] }
 resourceRules:
   - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
   - { apiGroups: [argoproj.io], apiVersions: [v1alpha1], operations: [CREATE, UPDATE], resources: [rollouts], scope: '*' }

@@ -1,7 +1,7 @@
 /** The engines that OpenBao doesn't include. test/integration/command-line/check-expiry.test.ts has the others. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { expires } from '../../../../src/cli/check/expiring-variables.ts';
+import { expires } from '../../../../src/cli/check/expiring-secrets.ts';
 import { requestFor } from '../../../../src/pod/secrets/read/request.ts';
 
 for (const [type, endpoint, expected] of [

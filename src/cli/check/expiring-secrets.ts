@@ -1,11 +1,10 @@
 /**
- * Finds the environment variables that expire while an app runs, by the type of their secrets engine. The admission policy
+ * Finds the secrets that expire while an app can't get a new value, by the type of their secrets engine. The admission policy
  * can go only by a path's shape. This looks up engines, and reads no secret.
  */
 import { KUBELET_ENV_FILE } from '../../pod/secrets/plan/annotations.ts';
 import { secretsRequestedBy } from '../../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
-import { envFileKey, parseReferences } from '../../pod/secrets/plan/references.ts';
 import { type Engine, endpointOf } from '../../pod/secrets/read/engine.ts';
 import { inFolder, type SecretRequest } from '../../pod/secrets/read/request.ts';
 import { requestsIn, type Template } from '../../pod/secrets/template/template.ts';
@@ -13,15 +12,19 @@ import { findOutput, type Output } from '../../pod/secrets/write/outputs.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { CHOOSE_ON_EXPIRY } from '../../shared/wire/problems/reported-by-pods.ts';
 import { InitError } from '../../shared/wire/termination.ts';
+import { admit } from '../common/admission/admit.ts';
+import type { FixedUse } from '../common/admission/policy.ts';
 import { type CallerRenderer, NoEngineError } from '../common/caller/render.ts';
 import { type Finding, mistake, note, unchecked } from '../common/lint/finding.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
-import { annotationsOf } from '../common/model/workloads.ts';
 
 const NAME = 'expiring-variable';
 
 /** The shape by which the admission policy recognizes a secret that expires. */
 const DENIED_SHAPE = /^[^/]+\/(?:creds|static-creds|sts|issue)\//;
+
+const STATIC_ROLE = /\/static-creds?\//;
+const USE_RESTART = `a rollout can't replace a static role's password in time, so change vault-on-change to restart, or add ${ANNOTATION.onExpiry}: ignore if the app doesn't need the value for that long`;
 
 /** These engines work on the caller's data, and issue nothing. */
 const ISSUE_NOTHING = ['transit', 'transform', 'gcpkms', 'keymgmt'];
@@ -54,7 +57,7 @@ export function expires({ path, args }: SecretRequest, engine: Engine): boolean 
   return args !== undefined || !isConstant;
 }
 
-/** A request of a variable. */
+/** A request of a file or a variable. */
 interface Source {
   readonly name: string;
   readonly request: SecretRequest;
@@ -66,20 +69,22 @@ interface Source {
  * @param stoppedAt the request at which the rendering of an output has stopped, which a template may have computed
  * @throws InputError if Vault is unavailable
  */
-export async function expiringVariables(
+export async function expiringSecrets(
   checked: CheckedWorkload,
   renderer: CallerRenderer,
   outputs: readonly Output[],
-  stoppedAt: (output: Output) => SecretRequest | undefined,
+  stoppedAt: Rendered['stoppedAt'],
 ): Promise<Finding[]> {
+  const { fixedUses, coveredContainers, rollsOutOnChange } = admit(
+    checked.workload,
+    checked.layout,
+  ).warnings;
+  const uses = fixedUses.filter(({ container }) => !coveredContainers.includes(container));
   const sources: Source[] = [];
-  for (const variable of unprotectedVariables(checked)) {
-    const output = findOutput(outputs, { name: variable.path, isVariable: true });
-    if (output === undefined || output.error instanceof NoEngineError) continue;
-    const read = output.sources.map(({ request }) => request);
-    const unread = output.error ? [stoppedAt(output) ?? [], possibleRequests(variable)].flat() : [];
-    for (const request of [...read, ...unread])
-      sources.push({ name: output.name, request, engine: await engineOf(request, renderer) });
+  for (const { name, request } of requestsOf(checked.files, uses, { outputs, stoppedAt })) {
+    // A rollout replaces every other secret in time, unless its TTL is too short, which only its issuing would show.
+    if (rollsOutOnChange && !STATIC_ROLE.test(request.path)) continue;
+    sources.push({ name, request, engine: await engineOf(request, renderer) });
   }
   const at = ({ name }: Source) => checked.locate.output(name);
   const pathOf = ({ request }: Source) => renderer.nameOf(request);
@@ -89,14 +94,14 @@ export async function expiringVariables(
       ({ request, engine }) => engine?.kvVersion !== undefined && DENIED_SHAPE.test(request.path),
     );
     if (inKv === undefined) return [];
-    const message = `${inKv.name} doesn't expire, because ${pathOf(inKv)} is in a KV engine. The API server goes by the path's shape, and denies it all the same: if no other variable expires, add the annotation ${ANNOTATION.onExpiry}: ignore`;
+    const message = `${inKv.name} doesn't expire, because ${pathOf(inKv)} is in a KV engine. The API server goes by the path's shape, and denies it all the same: if no other secret expires, add the annotation ${ANNOTATION.onExpiry}: ignore`;
     return [{ ...note(message), origin: at(inKv) }];
   }
 
   const expiring = sources.filter(({ request, engine }) => engine && expires(request, engine));
   const [first] = expiring;
   if (first !== undefined) {
-    const message = `${namesOf(expiring)}: the value expires while the app runs, because ${pathOf(first)} is in an engine of the type ${first.engine?.type}: ${CHOOSE_ON_EXPIRY}`;
+    const message = `${namesOf(expiring)}: the value expires while the app runs, because ${pathOf(first)} is in an engine of the type ${first.engine?.type}: ${rollsOutOnChange ? USE_RESTART : CHOOSE_ON_EXPIRY}`;
     return [mistake(NAME, message, at(first))];
   }
 
@@ -131,37 +136,51 @@ async function engineOf(
   }
 }
 
-/** The variables that a long-running container gets, unless the pod says what happens when they expire. */
-function unprotectedVariables({ workload, files, environment }: CheckedWorkload): PlannedFile[] {
-  const { object, pod } = workload;
-  const annotations = annotationsOf(pod);
-  if (ANNOTATION.onChange in annotations || annotations[ANNOTATION.onExpiry] === 'ignore')
-    return [];
-  const { restartPolicy = '', containers = [], initContainers = [] } = pod.spec ?? {};
-  const isJob = ['Job', 'CronJob'].includes(object.kind ?? '');
-  if (isJob || ['Never', 'OnFailure'].includes(restartPolicy)) return [];
-  const sidecars = initContainers.filter((one) => one.restartPolicy === 'Always');
-  const longRunning = new Set([...containers, ...sidecars].map(({ name }) => name));
+interface Rendered {
+  readonly outputs: readonly Output[];
+  readonly stoppedAt: (output: Output) => SecretRequest | undefined;
+}
 
-  // The policy lists each container's variables as `web=USER,PASSWORD`, unless that list is too long.
-  const listed = environment['APP_VARIABLES']?.split('\n').flatMap((line) => {
-    const [container = '', names = ''] = line.split('=');
-    return longRunning.has(container) ? names.split(',') : [];
-  });
-  const referenced = (parseReferences(environment['SECRET_REFERENCES'] ?? '')?.env ?? [])
-    .filter(({ container }) => longRunning.has(container))
-    .map(envFileKey);
-  return files.flatMap(({ path, source }) => {
-    if (source.kind !== 'variables') return [];
-    const names = path === KUBELET_ENV_FILE ? listed : referenced;
-    return source.variables.filter((variable) => names?.includes(variable.path) ?? true);
+/** The requests behind the files and variables that these uses stand for. */
+function requestsOf(
+  files: readonly PlannedFile[],
+  uses: readonly FixedUse[],
+  { outputs, stoppedAt }: Rendered,
+): Pick<Source, 'name' | 'request'>[] {
+  const isUsed = (name: string) => uses.some((use) => overlaps(name, use.inVolume ?? use.name));
+  const rendered = (file: PlannedFile, isVariable: boolean) => {
+    const output = findOutput(outputs, { name: file.path, isVariable });
+    if (output === undefined || output.error instanceof NoEngineError) return [];
+    const read = output.sources.map(({ request }) => request);
+    const unread = output.error ? [stoppedAt(output) ?? [], possibleRequests(file)].flat() : [];
+    return [...read, ...unread].map((request) => ({ name: output.name, request }));
+  };
+  return files.flatMap((file) => {
+    const { path, source } = file;
+    if (source.kind === 'variables') {
+      const annotation = path === KUBELET_ENV_FILE ? 'env' : 'as-secret';
+      return source.variables
+        .filter((one) => isUsed(`${annotation}/${one.path.replace('#', '/')}`))
+        .flatMap((one) => rendered(one, true));
+    }
+    if (source.kind !== 'volume') return isUsed(`secrets/${path}`) ? rendered(file, false) : [];
+    // A volume is rendered as a whole, so only the plan says which of its files makes which request.
+    return source.files
+      .filter((one) => isUsed(one.path))
+      .flatMap(possibleRequests)
+      .map((request) => ({ name: `volume ${source.name}`, request }));
   });
 }
 
+/** A name that ends with a slash stands for all names that begin with it. */
+function overlaps(a: string, b: string): boolean {
+  return a === b || (a.endsWith('/') && b.startsWith(a)) || (b.endsWith('/') && a.startsWith(b));
+}
+
 /** A template that has stopped early could have gone on into any of its branches. */
-function possibleRequests(variable: PlannedFile): SecretRequest[] {
-  const { source } = variable;
-  if (source.kind !== 'template') return secretsRequestedBy(variable).map(({ request }) => request);
+function possibleRequests(file: PlannedFile): SecretRequest[] {
+  const { source } = file;
+  if (source.kind !== 'template') return secretsRequestedBy(file).map(({ request }) => request);
   const inNodes = (nodes: Template['nodes']): SecretRequest[] =>
     nodes.flatMap((node) => [
       ...('pipe' in node ? requestsIn(node.pipe) : []),
