@@ -39,6 +39,9 @@ spec:
           env:
             - name: KEEP_RENEWING
               value: "true"
+            # The startup probe's grace period, by which the sidecar tells a restart from the end of the pod.
+            - name: STARTUP_GRACE_PERIOD
+              value: 1s
             - name: VAULT_ROLE_ID
               value: 313b0821-4ff6-1df8-54dd-c3eea5d3b8b1
             - name: VAULT_ADDR
@@ -64,6 +67,7 @@ spec:
               scheme: HTTPS
             periodSeconds: 1
             failureThreshold: 300
+            terminationGracePeriodSeconds: 1
           # 4. The pod is ready until a credential in its files has expired.
           readinessProbe:
             httpGet: *ready

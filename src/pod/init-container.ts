@@ -22,6 +22,7 @@ import { ReverseConnector } from './server/reverse-connector.ts';
 import type { Server } from './server/server.ts';
 import { appHasToken } from './settings/settings.ts';
 import { EXIT } from './settings/usage.ts';
+import { followPodEnd } from './sidecar/pod-end.ts';
 import { serveProbes } from './sidecar/probes.ts';
 import { resumeOrLogIn } from './sidecar/resume.ts';
 import { startSidecar } from './sidecar/sidecar.ts';
@@ -36,9 +37,16 @@ const REVOKE_AFTER_FAILURE_MS = 2_000;
 const LEASES_NOT_REVOKED =
   "Vault has not revoked the leases of this container's last run, and the pod takes no new ones until it has";
 
-/** Why a sidecar stops: its token is `spent` or `denied`, its pod ends, or its kubelet is too old for variables. */
+/** A signal to stop, with its exit code, and whether the app's token should be revoked. */
+interface StopSignal {
+  readonly exitCode: number;
+  readonly shouldRevoke: boolean;
+}
+
+/** Why a sidecar stops: its token is `spent` or `denied`, it gets a signal, or its kubelet is too old for variables. */
 type StopCause =
-  | { readonly kind: 'spent' | 'denied' | 'terminating' }
+  | { readonly kind: 'spent' | 'denied' }
+  | { readonly kind: 'signal'; readonly shouldRevoke: boolean }
   | { readonly kind: 'old-kubelet'; readonly error: InitError };
 
 /** Runs the init container and resolves with its exit code. Errors go to the log and to the termination message. */
@@ -57,14 +65,18 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   using server = await listen(pod);
   using connector = new ReverseConnector(pod, server);
   connector.stayConnectedFor('push');
-  const probes = serveProbes(pod, server, connector);
+  const podEnd = followPodEnd(pod);
+  const probes = serveProbes(pod, server, connector, podEnd);
 
   // Get a token, or reuse the one that an earlier run saved. From here on, SIGTERM is caught instead of ending the
-  // process, because a token has to be revoked first. `stopSignal` resolves with the exit code for the signal,
-  // unless the kubelet only restarts a sidecar that has failed its liveness probe.
+  // process, because a token has to be revoked first. If the kubelet only restarts a sidecar that has failed a
+  // probe, it kills the process before `stopSignal` resolves.
   const tokens = new Tokens(pod);
   const signal = pod.catchStopSignal();
-  const stopSignal = signal.finally(probes.untilPodEnds);
+  const stopSignal = signal.then(async (exitCode): Promise<StopSignal> => {
+    const isPodEnding = await podEnd.isPodEnding();
+    return { exitCode, shouldRevoke: isPodEnding && pod.settings.revokeOnExit };
+  });
   const loggedIn = await logInUntilStopped(pod, stopSignal, (loggingIn) =>
     resumeOrLogIn(loggingIn, server, logIn, tokens, probes),
   );
@@ -98,7 +110,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   pod.keepMemorySmall();
   const cause = await Promise.race<StopCause>([
     sidecar.needsPush.then((kind) => ({ kind })),
-    stopSignal.then(() => ({ kind: 'terminating' })),
+    stopSignal.then(({ shouldRevoke }) => ({ kind: 'signal', shouldRevoke })),
     probes.waitForOldKubelet().then((error) => ({ kind: 'old-kubelet', error })),
   ]);
   sidecar.stop(cause.kind === 'spent' ? 'spent' : 'kept');
@@ -111,8 +123,8 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
     case 'denied':
       pod.log.warn({}, 'the token has lost its permissions: exiting to try a new one on restart');
       return EXIT.spent;
-    case 'terminating':
-      return pod.settings.revokeOnExit && !(await sidecar.revoke()) ? EXIT.failed : EXIT.written;
+    case 'signal':
+      return cause.shouldRevoke && !(await sidecar.revoke()) ? EXIT.failed : EXIT.written;
     case 'old-kubelet':
       await sidecar.revoke();
       throw cause.error;
@@ -136,7 +148,7 @@ function logInAsConfigured(pod: OwnPod, server: Server): Promise<Login> {
 async function writeFiles(
   deps: WaitDeps,
   firstLogin: Login,
-  stopSignal: Promise<number>,
+  stopSignal: Promise<StopSignal>,
 ): Promise<{ login: Login; secrets: WrittenSecrets | undefined } | { exitCode: number }> {
   const { pod, tokens } = deps;
   let login = firstLogin;
@@ -163,10 +175,10 @@ async function writeFiles(
         wait?.after.bind(wait),
       );
       const result = await Promise.race([writing, stopSignal]);
-      if (typeof result === 'number') {
-        if (pod.settings.revokeOnExit) await tokens.revokeAll(vault, token);
+      if ('exitCode' in result) {
+        if (result.shouldRevoke) await tokens.revokeAll(vault, token);
         else await tokens.revokeUnused(vault);
-        return { exitCode: result };
+        return result;
       }
       secrets = result;
       login = wait?.finish() ?? login;

@@ -44,13 +44,13 @@ noticedBy('unit/pod/revocation', {}, [
   {
     title: 'ignores REVOKE_ON_EXIT=false before the files are written',
     file: 'src/pod/init-container.ts',
-    from: 'if (pod.settings.revokeOnExit)',
+    from: 'if (result.shouldRevoke)',
     to: 'if (true)',
   },
   {
     title: 'leaves a saved token valid when the pod ends early',
     file: 'src/pod/init-container.ts',
-    from: 'if (pod.settings.revokeOnExit)',
+    from: 'if (result.shouldRevoke)',
     to: 'if (false)',
   },
   {

@@ -21,7 +21,7 @@
         path + '/restartPolicy': dyn('Always'),
         path + '/readinessProbe': dyn({
           'httpGet': dyn({'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}), 'timeoutSeconds': dyn(5)}),
-        // The short grace period is how the sidecar tells this restart from the end of the pod, when it revokes its token.
+        // By the probes' short grace periods, the sidecar tells a restart from the end of the pod, when it revokes its token.
         path + '/livenessProbe': dyn({
           'httpGet': dyn({'path': dyn('/expiry?liveness'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}),
           'timeoutSeconds': dyn(20), 'periodSeconds': dyn(variables.liveness.period),
@@ -31,7 +31,8 @@
         path + '/startupProbe': dyn({
           'httpGet': dyn({'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
             'httpHeaders': dyn([{'name': 'Prefer', 'value': 'wait'}])}),
-          'timeoutSeconds': dyn(25 * 60 * 60), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeoutSeconds + 30)})
+          'timeoutSeconds': dyn(25 * 60 * 60), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeoutSeconds + 30),
+          'terminationGracePeriodSeconds': dyn(1)})
       }]))[0]).flatten() +
     // The variable lets `inject` take these limits out again.
     (size(variables.addedPodLimits) == 0 ? []

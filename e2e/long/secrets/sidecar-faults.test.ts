@@ -36,7 +36,8 @@ const SIDECAR = 'kubernetes-vault';
 const RESTART = { 'on-change': 'restart' };
 const NO_RESTART = { 'on-expiry': 'ignore' };
 const KV = 'secret/apps/shop/key';
-const MISSED_PROBES = quoting('src/pod/sidecar/liveness.ts', 'missed liveness probes');
+const MISSED_PROBES = quoting('src/pod/sidecar/pod-end.ts', 'missed probes');
+const WRITTEN = quoting('src/pod/init-container.ts', 'the credential is written');
 /** A liveness probe fails within 200 s, and a busy node then needs time to restart the sidecar. */
 const PATIENCE_MS = 360_000;
 const POLL_MS = 1_000;
@@ -68,12 +69,23 @@ function readyAfter(name: string, sidecarRestarts: number): Promise<PodSeen> {
   return once(name, `is ready after ${sidecarRestarts} restarts of its sidecar`, is);
 }
 
-/** `app` has more fields for the app's container. `image` replaces the sidecar's image, as if the chart pinned it. */
-async function run(
-  name: string,
-  annotations: object,
-  { app = {}, image = '' } = {},
-): Promise<PodSeen> {
+interface Changes {
+  /** More fields for the app's container. */
+  readonly app?: object;
+  /** Replaces the sidecar's image, as if the chart pinned it. */
+  readonly image?: string;
+  /** Makes the sidecar's liveness and startup probes give up within seconds. */
+  readonly hasQuickProbes?: boolean;
+}
+
+function quickenProbes({ livenessProbe, startupProbe, env }: KubeObject): void {
+  Object.assign(livenessProbe, { periodSeconds: 2, timeoutSeconds: 2 });
+  Object.assign(startupProbe, { timeoutSeconds: 1, failureThreshold: 20 });
+  env.find(({ name }: KubeObject) => name === 'LIVENESS_PERIOD').value = '2s';
+}
+
+async function create(name: string, annotations: object, changes: Changes = {}): Promise<PodSeen> {
+  const { app, image, hasQuickProbes } = changes;
   const asking = podAskingFor(
     { env: userOf('shop.web'), ...annotations },
     { containers: [{ ...IDLE_APP, ...app }] },
@@ -82,7 +94,13 @@ async function run(
   const dryRun = ['create', '--dry-run=server', '--output=json', '--filename=-'];
   const pod = JSON.parse(await kubectlWith(JSON.stringify({ ...asking, metadata }), ...dryRun));
   if (image) pod.spec.initContainers[0].image = image;
+  if (hasQuickProbes) quickenProbes(pod.spec.initContainers[0]);
   await applyObjects({ ...pod, metadata: { ...metadata, annotations: pod.metadata.annotations } });
+  return await once(name, 'exists', () => true);
+}
+
+async function run(name: string, annotations: object, changes?: Changes): Promise<PodSeen> {
+  await create(name, annotations, changes);
   return await readyAfter(name, 0);
 }
 
@@ -180,6 +198,19 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
       assert.match(await logOf(pod, { container: SIDECAR, previous: true }), MISSED_PROBES);
     });
 
+    test('a sidecar that stays unreachable keeps the lease through its startup probe too, and revokes it when the pod is deleted', async () => {
+      const pod = await run('cut-off', NO_RESTART, { hasQuickProbes: true });
+      const user = await environmentOf(pod);
+      await using _dropping = await dropProbes(pod.status.podIP ?? '', 50_000);
+      await once('cut-off', 'has its third sidecar', (one) => restartsOf(one)[0] === 2);
+      assert.match((await eventsOf(pod)).join(), /failed startup probe/);
+      await logIn(user);
+      await eventually('the sidecar has resumed', async () =>
+        WRITTEN.test(await logOf(pod, { container: SIDECAR })),
+      );
+      await assertDeletionRevokes(pod);
+    });
+
     test('a pod that is deleted while its sidecar misses liveness probes still revokes the lease', async () => {
       const pod = await run('deleted', NO_RESTART);
       await using _dropping = await dropProbes(pod.status.podIP ?? '', 50_000);
@@ -238,10 +269,7 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
     await admin.typed(`vault kv put ${KV} value=second`);
     await scaleControllers(1);
     await readyAfter('plain', 2);
-    assert.match(
-      await logOf(pods[0], { container: SIDECAR }),
-      quoting('src/pod/init-container.ts', 'the credential is written'),
-    );
+    assert.match(await logOf(pods[0], { container: SIDECAR }), WRITTEN);
     await readyAfter('asked', 1);
     await kubectl('annotate', SHOP, 'pod/asked', 'pod.boostport.com/vault-refresh-at=now');
     const hasNewValue = async () => (await environmentOf(pods[1])).KEY === 'second';

@@ -15,6 +15,7 @@ export const STATE_FILES = [
   'trial.json',
   'expected-push.json',
   'secrets.json',
+  'started.json',
   'owner.json',
 ] as const;
 

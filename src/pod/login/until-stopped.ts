@@ -9,7 +9,7 @@ import type { LoginRequest, OwnPod } from '../context/pod.ts';
  */
 export async function logInUntilStopped<Result>(
   pod: OwnPod,
-  stopSignal: Promise<number>,
+  stopSignal: Promise<{ readonly exitCode: number }>,
   logIn: (pod: OwnPod) => Promise<Result>,
 ): Promise<{ readonly result: Result } | { readonly exitCode: number }> {
   const requests: { last?: LoginRequest } = {};
@@ -18,7 +18,7 @@ export async function logInUntilStopped<Result>(
   };
   const outcome = await Promise.race([
     logIn({ ...pod, onLoginRequest }).then((result) => ({ result })),
-    stopSignal.then((exitCode) => ({ exitCode })),
+    stopSignal,
   ]);
   if ('result' in outcome || requests.last === undefined) return outcome;
   const { vault, response } = requests.last;

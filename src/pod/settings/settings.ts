@@ -38,6 +38,8 @@ export interface Settings extends LoginSettings {
   readonly revokeOnExit: boolean;
   /** The period of the sidecar's own liveness probe, if it has one. */
   readonly livenessPeriodMs: number | undefined;
+  /** The terminationGracePeriodSeconds of the sidecar's startup probe, if that has one of its own. */
+  readonly startupGraceMs: number | undefined;
   /** Whether to name the versions of the secrets in the termination message, for rollouts. */
   readonly reportVersions: boolean;
   /** Where to look up the versions of secrets that the pod's revision keeps. If undefined, the latest are read. */
@@ -121,6 +123,7 @@ export function readSettings(
     keepRenewing: readKeepRenewing(reader, mode),
     revokeOnExit: reader.parsed('REVOKE_ON_EXIT', strictBoolean) ?? true,
     livenessPeriodMs: reader.parsed('LIVENESS_PERIOD', parseTimeout),
+    startupGraceMs: reader.parsed('STARTUP_GRACE_PERIOD', parseTimeout),
     reportVersions,
     waitForSecrets,
     refreshMs: readRefreshMs(environment),

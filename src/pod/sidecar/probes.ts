@@ -27,7 +27,7 @@ import {
   textReply,
 } from '../server/server.ts';
 import { logsInItself } from '../settings/login-settings.ts';
-import { followLiveness, type Liveness } from './liveness.ts';
+import type { PodEnd } from './pod-end.ts';
 import { followPolls } from './polls.ts';
 
 /** The sidecar's own liveness probe uses a path that is answered with 200, whatever its secrets' state. */
@@ -61,7 +61,7 @@ interface StartedSidecar {
   readonly since: number;
 }
 
-export interface Probes extends Pick<Liveness, 'untilPodEnds'> {
+export interface Probes {
   /** After this call, the sidecar's health decides whether the pod is ready. */
   setSidecar(health: SidecarHealth): void;
   /** Resolves at the next poll by a leader that can use Vault. Anyone can forge such a poll. */
@@ -78,10 +78,10 @@ export function serveProbes(
   pod: ProbedPod,
   server: Server,
   connector: Pick<ReverseConnector, 'stayConnectedFor'>,
+  podEnd: Pick<PodEnd, 'recordStart' | 'recordPassedProbe' | 'recordLivenessProbe'>,
 ): Probes {
   const { clock, secrets, settings } = pod;
   const kubelet = watchKubelet(pod);
-  const liveness = followLiveness(pod);
   let sidecar: StartedSidecar | undefined;
   const readinessReply = readinessReplies(pod);
   const heldProbes = new Set<() => void>();
@@ -110,11 +110,13 @@ export function serveProbes(
       return textReply(503, logsInItself(settings) ? 'logging in' : 'waiting for a push');
     }
     polls.updateConnector();
-    return readinessReply(request, sidecar);
+    const reply = readinessReply(request, sidecar);
+    if (reply.status < 400 && isFromKubelet(request)) podEnd.recordPassedProbe();
+    return reply;
   };
   const answerExpiry = ({ url, socket, headers }: IncomingMessage): HttpReply => {
     if (url === OWN_LIVENESS_URL) {
-      liveness.recordProbe();
+      podEnd.recordLivenessProbe();
       return textReply(200, 'ok');
     }
     const leader = headers[FROM_LEADER_HEADER];
@@ -140,11 +142,10 @@ export function serveProbes(
   return {
     setSidecar(health) {
       sidecar = { health, since: clock.now() };
-      liveness.recordProbe();
+      podEnd.recordStart();
       for (const release of heldProbes) release();
       polls.updateConnector();
     },
-    untilPodEnds: liveness.untilPodEnds,
     nextPollByFitLeader: polls.nextByFitLeader,
     waitForOldKubelet: kubelet.waitForUnsupportedVersion,
   };
@@ -181,9 +182,14 @@ function encodeExpiry(
   });
 }
 
-/** The controller sends no User-Agent, and the startup probe has the header `Prefer`. */
-function isKubeletsReadinessProbe({ headers }: IncomingMessage): boolean {
-  return headers['user-agent'] !== undefined && headers['prefer'] === undefined;
+/** The controller sends no User-Agent. */
+function isFromKubelet({ headers }: IncomingMessage): boolean {
+  return headers['user-agent'] !== undefined;
+}
+
+/** The startup probe has the header `Prefer`. */
+function isKubeletsReadinessProbe(request: IncomingMessage): boolean {
+  return isFromKubelet(request) && request.headers['prefer'] === undefined;
 }
 
 function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): Endpoint {

@@ -60,6 +60,8 @@ export class ModelPod implements Disposable {
   hasController = true;
   /** Whether that leader has no valid token of its own, or has one but fails to deliver. */
   controllerFault: 'no-token' | 'no-push' | undefined;
+  /** Whether the kubelet's probes reach the sidecar. */
+  isReachable = true;
   /** Every run of our container. */
   readonly runs: ReturnType<typeof virtualPod>[] = [];
   readonly #folder = new ScratchFolder('model-pod');
@@ -235,7 +237,7 @@ export class ModelPod implements Disposable {
   async #probe(): Promise<void> {
     const headers = { 'user-agent': 'kube-probe/1.37' };
     const get = (path: string) =>
-      this.#end ? this.sidecar.get(path, headers) : { status: 502, body: '' };
+      this.#end && this.isReachable ? this.sidecar.get(path, headers) : { status: 502, body: '' };
     if (this.#spec.restarts && this.variables !== undefined) {
       this.#livenessFailures =
         (await get('/livez/app')).status < 400 ? 0 : this.#livenessFailures + 1;

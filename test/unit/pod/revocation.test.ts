@@ -50,14 +50,17 @@ for (const [REVOKE_ON_EXIT, valid] of [
   ['false', [FIRST]],
 ] as const) {
   test(`a restarted sidecar that is stopped before it has written its files obeys REVOKE_ON_EXIT=${REVOKE_ON_EXIT}`, async () => {
-    const spec = { secrets: USER_FILE, environment: { REVOKE_ON_EXIT } };
+    const spec = {
+      secrets: USER_FILE,
+      environment: { REVOKE_ON_EXIT, STARTUP_GRACE_PERIOD: '1s' },
+    };
     using rig = await aPod(spec, {}, neverAnswerForSlow);
     const annotation = rig.pod.path('annotations/pod.boostport.com/vault-secrets');
     writeFileSync(annotation, `${USER_FILE}\n${SLOW}`);
     rig.pod.killSidecar();
     await rig.advanceSeconds(15);
     rig.pod.sidecar.stop();
-    await rig.advanceSeconds(1);
+    await rig.advanceSeconds(11);
     assert.deepEqual([rig.pod.sidecar.end(), rig.vault.validTokens()], [143, valid]);
   });
 }

@@ -136,7 +136,7 @@ test('a pod can name its role_id and port, and can run as root', async () => {
   assert.equal((await initOf(SERVED.root)).securityContext.runAsUser, 65_532);
 });
 
-test('a sidecar has a liveness probe and knows its period, and an ordinary init container has neither', async () => {
+test('a sidecar knows the times of its probes, and an ordinary init container has no probe', async () => {
   const env = 'A = secret/a#b';
   for (const [pod, periodSeconds, failureThreshold] of [
     [ourPod({ env }), 60, 3],
@@ -152,6 +152,10 @@ test('a sidecar has a liveness probe and knows its period, and an ordinary init 
       terminationGracePeriodSeconds: 1,
     });
     assert.equal(envOf(sidecar).LIVENESS_PERIOD, `${periodSeconds}s`);
+    assert.deepEqual(
+      [sidecar.startupProbe.terminationGracePeriodSeconds, envOf(sidecar).STARTUP_GRACE_PERIOD],
+      [1, '1s'],
+    );
   }
   const init = await initOf(ourPod({ env, renew: 'false' }));
   assert.deepEqual([init.livenessProbe, envOf(init).LIVENESS_PERIOD], [undefined, undefined]);

@@ -19,7 +19,7 @@ for (const logsIn of [false, true]) {
     assert.ok(rig.vault.hasUser('user-1'));
 
     rig.pod.killSidecar();
-    await rig.advanceSeconds(15);
+    await rig.advanceSeconds(25);
     assert.match(rig.pod.sidecar.saidAt('info').join(), /token and leases of its last run/);
     rig.pod.sidecar.stop();
     await rig.advanceSeconds(1);

@@ -41,6 +41,7 @@ function aSidecar() {
         isConnected = purpose !== undefined;
       },
     },
+    { recordStart() {}, recordPassedProbe() {}, recordLivenessProbe() {} },
   );
   probes.setSidecar({ problems: () => problems, expiry: () => ({}) });
   const isConnectedAfter = async (path: string, localPort = DIRECT, headers = {}) => {

@@ -31,9 +31,14 @@ async function aPort(take: () => Promise<Answer>, problems?: () => LocalProblem[
   const server = await startServer({ host: HOST, port: 0, identity, log });
   server.serve(PUSH_PATH, pushEndpoint(take, log));
   const settings = initSettings({ KEEP_RENEWING: String(problems !== undefined) });
-  const probes = serveProbes({ clock, log, settings, secrets: undefined }, server, {
-    stayConnectedFor() {},
-  });
+  const probes = serveProbes(
+    { clock, log, settings, secrets: undefined },
+    server,
+    {
+      stayConnectedFor() {},
+    },
+    { recordStart() {}, recordPassedProbe() {}, recordLivenessProbe() {} },
+  );
   if (problems) probes.setSidecar({ problems, expiry: () => ({}) });
   const { port } = server.address;
   return { server, port, identity, clock, lines, [Symbol.dispose]: server[Symbol.dispose] };

@@ -47,6 +47,7 @@ test('with only a role_id, everything else is as in the original', () => {
     serviceAccountLogin: undefined,
     revokeOnExit: true,
     livenessPeriodMs: undefined,
+    startupGraceMs: undefined,
     mode: 'token',
     credentialsPath: '/var/run/secrets/boostport.com',
     credentialsMode: 0o444,

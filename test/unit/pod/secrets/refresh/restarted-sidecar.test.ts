@@ -17,7 +17,7 @@ test('a sidecar that is killed continues with its token and lease, and does not 
   const modes = readdirSync(rig.pod.path('state'))
     .filter((name) => name !== 'gate')
     .map((name) => statSync(rig.pod.path(`state/${name}`)).mode & 0o777);
-  assert.deepEqual(modes, [0o600, 0o600]);
+  assert.deepEqual(modes, [0o600, 0o600, 0o600]);
   assert.doesNotMatch(rig.log(), /hvs\.token|password-of/);
   rig.pod.sidecar.stop();
   await rig.advanceSeconds(1);
