@@ -233,6 +233,11 @@ export const POD_REPORTS: readonly Section[] = [
         pod: OWN_LOGIN_POD,
         failure: undefined,
       }),
+      ...eventOf('silent, after it has answered', {
+        kind: 'init-waiting',
+        pod: NAMESPACE_POD,
+        failure: { reason: 'silent', hasStoppedAnswering: true },
+      }),
     ],
   },
 ];

@@ -51,8 +51,8 @@ export interface Pusher {
   ): Promise<PushOutcome>;
   /** Asks whether the init container is ready, in the same way as the kubelet probes a native sidecar. */
   probe(target: PushTarget, signal: AbortSignal): Promise<ProbeOutcome>;
-  /** Resolves with undefined if the init container names no problem, or does not answer. */
-  askWhyWaiting(target: PushTarget, podUid: string): Promise<Failure | undefined>;
+  /** Resolves with undefined if the init container answers, but names no problem. */
+  askWhyWaiting(target: PushTarget, podUid: string): Promise<Failure | 'unanswered' | undefined>;
   /** Resolves when a reverse connection from one of these addresses is worth a new attempt, or the signal aborts. */
   arrival(addresses: readonly string[], signal: AbortSignal): Promise<void>;
 }
@@ -113,7 +113,7 @@ export function httpsPusher(
         const response = await connection.request({ method: 'GET', path: waitReasonPath(podUid) });
         return parseFailure(await readHead(response, MAX_ANSWER_BYTES));
       } catch {
-        return undefined;
+        return 'unanswered';
       }
     },
     async probe(target, signal) {

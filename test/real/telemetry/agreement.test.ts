@@ -79,9 +79,11 @@ function podsAfter(report: DeliveryReport): WaitingPod[] {
     case 'not-finished':
       return [crashed];
     case 'init-waiting': {
-      const failure = report.failure && { ...report.failure, containerId: 'c' };
-      const asked = { ...crashed, ...running, reason: 'own-login', waitFailure: failure } as const;
-      return failure ? [asked, { ...crashed, facts: { ...facts, failure } }] : [asked];
+      const waitFailure = report.failure;
+      const asked = { ...crashed, ...running, reason: 'own-login', waitFailure } as const;
+      if (waitFailure === undefined || waitFailure.reason === 'silent') return [asked];
+      const failure = { ...waitFailure, containerId: 'c' };
+      return [asked, { ...crashed, facts: { ...facts, failure } }];
     }
     default:
       return [];

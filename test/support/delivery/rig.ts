@@ -44,7 +44,7 @@ interface Requests {
   isGone: [{ token: WrappingToken }, boolean];
   lookUpSelf: [object, VaultProblem | undefined];
   arrival: [object, undefined];
-  ask: [PushTarget, Failure | undefined];
+  ask: [PushTarget, Failure | 'unanswered' | undefined];
   probe: [PushTarget, ProbeOutcome];
   push: [PushTarget & { token: WrappingToken; signal: AbortSignal; connect(): void }, PushOutcome];
 }

@@ -63,7 +63,11 @@ export type DeliveryReport =
   /** A pod that logs in by itself has started after a warning. */
   | { readonly kind: 'wait-ended'; readonly pod: PodRef }
   /** The init container keeps trying. `failure` is its answer to the leader, or undefined if it gives none. */
-  | { readonly kind: 'init-waiting'; readonly pod: PodRef; readonly failure: Failure | undefined }
+  | {
+      readonly kind: 'init-waiting';
+      readonly pod: PodRef;
+      readonly failure: WaitFailure | undefined;
+    }
   /**
    * The init container failed with a termination message. `isReported` is true if an earlier report has already
    * named the cause.
@@ -112,6 +116,9 @@ export type PodRef = Pick<PodFacts, 'uid' | 'namespace' | 'name' | 'serviceAccou
 /** When each step was reached, in milliseconds after the controller saw the init container running. */
 export type StepTimes = Record<'minted' | 'pushed' | 'answered', number | undefined>;
 
+/** What a running init container says about its wait, or that it has stopped answering. */
+export type WaitFailure = Failure | SymptomOf<'silent'>;
+
 /** A pod that asks for a credential and has none yet. */
 export type WaitingPod = {
   readonly facts: PodFacts;
@@ -120,8 +127,8 @@ export type WaitingPod = {
    * of the container, it is when the controller saw that the pod needs a credential.
    */
   readonly sinceMs: number;
-  /** Why the running init container still waits, by its last answer, if that is the newest warning. */
-  readonly waitFailure?: Failure | undefined;
+  /** Why the running init container still waits, if that is the newest warning. */
+  readonly waitFailure?: WaitFailure | undefined;
 } & (
   | {
       readonly kind: 'waiting';

@@ -5,12 +5,11 @@ import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
 import type { ConnectionFailure } from '../../../shared/wire/problems/starting/delays.ts';
 import type { Symptom } from '../../../shared/wire/problems/starting-pods.ts';
 import { explain } from '../../../shared/wire/problems/starting-pods.ts';
-import type { Failure } from '../../../shared/wire/termination.ts';
 import { type Delivery, type LeadershipGuard, podRef } from '../delivery.ts';
 import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
 import type { KnownPod } from '../known-pod.ts';
 import { type PolicyStates, withCause } from '../missing-container.ts';
-import type { ProblemReport } from './delivery-report.ts';
+import type { ProblemReport, WaitFailure } from './delivery-report.ts';
 import { type DeliveryReport, symptomIn } from './delivery-report.ts';
 
 type ServedReport = Extract<DeliveryReport, { kind: 'delivered-by-another' }>;
@@ -154,7 +153,7 @@ export class PodReports {
   }
 
   /** Reports what a running init container says about its wait, unless the pod's last warning says the same. */
-  initWaiting(pod: KnownPod<Delivery>, failure: Failure | undefined): void {
+  initWaiting(pod: KnownPod<Delivery>, failure: WaitFailure | undefined): void {
     const report = { kind: 'init-waiting', pod: podRef(pod.facts), failure } as const;
     const textOf = (one: ProblemReport) => inSentences(explain(symptomIn(one), one));
     const isNews = !pod.warning || textOf(pod.warning.report) !== textOf(report);

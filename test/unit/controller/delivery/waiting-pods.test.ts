@@ -20,6 +20,7 @@ const lacking = (path: string) =>
 const SEALED = new RetryableVaultError('unavailable', 'a mint', 'HTTP 503: Vault is sealed', {
   reason: 'sealed',
 });
+const STOPPED_ANSWERING = messageFor('VaultSecretFailed', 'silent, after it has answered');
 const OWN_LOGIN = { approle: undefined, vaultRole: 'web' };
 
 const sees = (rig: Rig, more: Partial<PodFacts> = {}, pod = WEB) =>
@@ -98,7 +99,7 @@ test('the pods of all namespaces that find Vault sealed are one cause', async ()
 });
 
 test('a pod with vault-role that cannot be asked gets one warning, but not while it may just be slow', async () => {
-  const rig = await leading([], { onCall: { ask: (call) => call.end(undefined) } });
+  const rig = await leading([], { onCall: { ask: (call) => call.end('unanswered') } });
   await sees(rig, OWN_LOGIN);
   await rig.advance(30_000);
   assert.deepEqual(rig.events(), []);
@@ -146,6 +147,26 @@ test("Vault's internal error points to its own log, because it is running and re
   const { groups } = groupPods(listWaiting(rig.controller.waitingPods(), rig.clock));
   assert.match(JSON.stringify(groups), /full audit disk/);
 });
+
+for (const isPushed of [true, false]) {
+  test(`a pod that stops answering loses its old warning until it answers again, ${isPushed ? 'after one push' : 'with vault-role'}`, async () => {
+    let hangs = false;
+    const rig = await leading([], {
+      onCall: { ask: (call) => call.end(hangs ? 'unanswered' : lacking('secret/a')) },
+    });
+    await (isPushed ? answersPush(rig, 'secret/a') : sees(rig, OWN_LOGIN));
+    await rig.advance(isPushed ? 0 : 60_000);
+    hangs = true;
+    await rig.advance(20_000);
+    assert.deepEqual(pathsIn(rig.events()), ['secret/a']);
+    await rig.advance(600_000);
+    assert.match(rig.events()[1] ?? '', STOPPED_ANSWERING);
+    assert.deepEqual([rig.events().length, groupsOf(rig)], [2, [undefined]]);
+    hangs = false;
+    await rig.advance(15_000);
+    assert.deepEqual([pathsIn(rig.events()).slice(2), groupsOf(rig)], [['secret/a'], ['secret/a']]);
+  });
+}
 
 test("the warning changes from an outage to the controller's token and back, once each time", async () => {
   const rig = await leading([WEB]);

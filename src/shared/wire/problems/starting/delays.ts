@@ -151,13 +151,21 @@ export const DELAYS = {
           },
   ),
   // A pod that logs in by itself need not be reachable. While Vault works, it most likely waits for a missing secret.
-  silent: stuck<unknown>(
-    (_, { isVaultAway }) => (isVaultAway ? 'platform' : 'app'),
-    (_, { pod }) => ({
-      message:
-        'the pod is waiting for Vault or for a secret, and the controllers cannot reach it to ask which',
-      remedy: forApp`read its log with ${runnable(`kubectl logs -n ${pod?.namespace} ${pod?.name} -c kubernetes-vault`)}`,
-    }),
+  silent: stuck<{ readonly hasStoppedAnswering?: boolean }>(
+    ({ hasStoppedAnswering }, { isVaultAway }) =>
+      isVaultAway && !hasStoppedAnswering ? 'platform' : 'app',
+    ({ hasStoppedAnswering }, { pod }) =>
+      hasStoppedAnswering
+        ? {
+            message:
+              'the init container or sidecar has stopped answering the controllers, so it probably hangs, or its node is cut off',
+            remedy: forApp`replace the pod with ${runnable(`kubectl delete pod -n ${pod?.namespace} ${pod?.name}`)}`,
+          }
+        : {
+            message:
+              'the pod is waiting for Vault or for a secret, and the controllers cannot reach it to ask which',
+            remedy: forApp`read its log with ${runnable(`kubectl logs -n ${pod?.namespace} ${pod?.name} -c kubernetes-vault`)}`,
+          },
   ),
   interception: stuck('platform', ({ certainty }: { certainty: Certainty }) => ({
     message: INTERCEPTIONS[certainty],
