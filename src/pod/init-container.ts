@@ -77,8 +77,11 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
     const isPodEnding = await podEnd.isPodEnding();
     return { exitCode, shouldRevoke: isPodEnding && pod.settings.revokeOnExit };
   });
-  const loggedIn = await logInUntilStopped(pod, stopSignal, (loggingIn) =>
-    resumeOrLogIn(loggingIn, server, logIn, tokens, probes),
+  const missingControllers = podEnd.followsEarlierRun ? undefined : connector.missingControllers;
+  const loggedIn = await logInUntilStopped(
+    { ...pod, missingControllers },
+    stopSignal,
+    (loggingIn) => resumeOrLogIn(loggingIn, server, logIn, tokens, probes),
   );
   if ('exitCode' in loggedIn) return loggedIn.exitCode;
   using firstLogin = loggedIn.result;

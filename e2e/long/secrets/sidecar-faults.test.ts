@@ -5,6 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { FORMER_VERSION, formerImages } from '../../../test/support/former/former-dist.ts';
 import { podAskingFor } from '../../../test/support/inject/pods.ts';
+import { messageFor } from '../../../test/support/messages.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { CREATE_SHOP, type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
@@ -26,6 +27,7 @@ import {
   existingVault,
   guide,
   IDLE_APP,
+  inApp,
   installBySetup,
   SHOP,
   uninstall,
@@ -38,6 +40,11 @@ const NO_RESTART = { 'on-expiry': 'ignore' };
 const KV = 'secret/apps/shop/key';
 const MISSED_PROBES = quoting('src/pod/sidecar/pod-end.ts', 'missed probes');
 const WRITTEN = quoting('src/pod/init-container.ts', 'the credential is written');
+const STOPPED_ANSWERING = messageFor('VaultSecretFailed', 'silent, after it has answered');
+const NO_CONTROLLER = quoting(
+  'src/pod/server/reverse-connector.ts',
+  'no controller seems to be running',
+);
 /** A liveness probe fails within 200 s, and a busy node then needs time to restart the sidecar. */
 const PATIENCE_MS = 360_000;
 const POLL_MS = 1_000;
@@ -132,6 +139,13 @@ function eventsOf({ metadata }: PodSeen): Promise<string[]> {
 const scaleControllers = (replicas: number) =>
   kubectl('scale', '-n', CONTROLLERS, 'deployment/kubernetes-vault', `--replicas=${replicas}`);
 
+async function stopControllers(): Promise<void> {
+  await scaleControllers(0);
+  const areGone = async () =>
+    (await kubectl('get', 'pods', '-n', CONTROLLERS, '-l', 'pod-template-hash', '-o=name')) === '';
+  await eventually('no controller runs', areGone);
+}
+
 describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
   const formerImage = `docker.io/library/kubernetes-vault-init:${FORMER_VERSION}`;
   let untouched: PodSeen[];
@@ -220,6 +234,18 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
       await assertDeletionRevokes(pod);
     });
 
+    test('a sidecar that hangs while it waits for a secret gets an Event that says so', async () => {
+      const env = 'KEY = secret/apps/shop/late#key';
+      const pod = await create('waiting', { env });
+      await warningOf(pod, 'VaultSecretFailed', /shop\/late/);
+      await kill('shop', 'waiting', SIDECAR, 'SIGSTOP');
+      await admin.typed('vault kv put secret/apps/shop/late key=here');
+      const isReported = async () => STOPPED_ANSWERING.test((await eventsOf(pod)).join('\n'));
+      await eventually('the Event reports the silence', isReported, PATIENCE_MS, POLL_MS);
+      await kubectl('delete', SHOP, 'pod', 'waiting');
+      await run('waiting', { env });
+    });
+
     test('a pod whose app takes most of its grace period to stop still revokes the lease', async () => {
       const lifecycle = { preStop: { sleep: { seconds: 21 } } };
       await assertDeletionRevokes(await run('lingering', RESTART, { app: { lifecycle } }));
@@ -247,16 +273,35 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
     }
   });
 
+  test('new pods say within a minute that no controller is running, and start when the controllers return', async () => {
+    await stopControllers();
+    const secrets = 'user = database/creds/shop.web#username';
+    const pods = await Promise.all([
+      create('early', { secrets }),
+      create('ordinary', { secrets, renew: 'false' }),
+    ]);
+    const areExplained = async () => {
+      const describing = pods.map(({ metadata }) =>
+        kubectl('describe', SHOP, 'pod', metadata.name),
+      );
+      return (await Promise.all(describing)).every((text) => NO_CONTROLLER.test(text));
+    };
+    await eventually('kubectl describe shows the cause', areExplained, 60_000, POLL_MS);
+    await scaleControllers(1);
+    for (const { metadata } of pods) {
+      const pod = await readyAfter(metadata.name, 1);
+      assert.doesNotMatch((await eventsOf(pod)).join(), /Back-off/);
+      const files = await inApp(pod, "fs.readdirSync('/var/run/secrets/boostport.com')");
+      assert.doesNotMatch(JSON.stringify(files), /controllers/);
+    }
+  });
+
   test('sidecars that have crashed without a token get one when the controllers return: at once, or with restart on request', async () => {
     await kubectl('delete', SHOP, 'pods', '--all');
     await admin.typed(`vault kv put ${KV} value=first`);
     const env = `KEY = ${KV}#value`;
     const pods = await Promise.all([run('plain', { env }), run('asked', { ...RESTART, env })]);
-    await scaleControllers(0);
-    const areGone = async () =>
-      (await kubectl('get', 'pods', '-n', CONTROLLERS, '-l', 'pod-template-hash', '-o=name')) ===
-      '';
-    await eventually('no controller runs', areGone);
+    await stopControllers();
     await admin.typed('vault token revoke -mode=path auth/prod-pods/');
     for (const { metadata } of pods) await kill('shop', metadata.name, SIDECAR, 'SIGKILL');
     for (const pod of pods) await readyAfter(pod.metadata.name, 1);

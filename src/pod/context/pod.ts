@@ -50,6 +50,8 @@ export interface OwnPod extends Machine {
   readonly timeoutAt: number;
   /** Called whenever Vault is asked for the pod's token. */
   readonly onLoginRequest?: (request: LoginRequest) => void;
+  /** Resolves with the evidence that no controller is running. It is undefined if the app may already be running. */
+  readonly missingControllers?: Promise<string> | undefined;
 }
 
 export interface LoginRequest {

@@ -26,6 +26,10 @@ const BACKOFF = {
   report: { baseMs: 250, capMs: 15_000 },
 };
 const CONNECT_TIMEOUT_MS = 3_000;
+/** A controller that restarts, or is replaced, is usually back within this time. */
+const MISSING_AFTER_MS = 20_000;
+/** With these errors, DNS has answered that the name has no address. */
+const NO_ADDRESS_CODES = ['ENOTFOUND', 'ENODATA'];
 
 interface ConnectorDeps extends Timing {
   readonly log: Logger;
@@ -39,12 +43,20 @@ export class ReverseConnector implements Disposable {
   /** The connections that no controller has used yet, by the controller's address. */
   readonly #idle = new Map<string, Socket>();
   readonly #loggedFailures = new Set<string>();
+  readonly #missing = Promise.withResolvers<string>();
+  /** Since when every attempt has suggested that no controller is running. */
+  #missingSince: number | undefined;
   #purpose: Purpose | undefined;
   #cancelRound: Cancel | undefined;
 
   constructor(deps: ConnectorDeps, server: Pick<Server, 'accept'>) {
     this.#deps = deps;
     this.#server = server;
+  }
+
+  /** Resolves with the evidence, once no controller seems to have been running for a while. */
+  get missingControllers(): Promise<string> {
+    return this.#missing.promise;
   }
 
   /** Keeps a connection open to each controller, or none if there is no purpose. */
@@ -75,7 +87,12 @@ export class ReverseConnector implements Disposable {
     const families = findControllers(host, this.#deps.readFile).map(async (lookup) => {
       for (const ip of await lookup) this.#connect(ip, port);
     });
-    Promise.any(families).catch(({ errors }: AggregateError) => this.#logFailure(host, errors[0]));
+    Promise.any(families).catch(({ errors }: AggregateError) => {
+      this.#logFailure(host, errors[0]);
+      const hasNoAddress = errors.every((error) => NO_ADDRESS_CODES.includes(codeOf(error)));
+      const evidence = `no controller seems to be running, because DNS has no address for ${host}`;
+      this.#recordAttempt(hasNoAddress ? evidence : undefined);
+    });
   }
 
   #connect(ip: string, port: number): void {
@@ -88,8 +105,15 @@ export class ReverseConnector implements Disposable {
     const socket = connect({ host: ip, port, noDelay: true, timeout: CONNECT_TIMEOUT_MS, ...from });
     this.#idle.set(address, socket);
     const forget = () => this.#idle.delete(address);
-    socket.on('close', forget).on('error', (error) => this.#logFailure(address, error));
-    socket.on('connect', () => socket.setTimeout(REVERSE_IDLE_MS));
+    socket.on('close', forget).on('error', (error) => {
+      this.#logFailure(address, error);
+      const evidence = `every controller refuses its connections (${address}), so either none is running, or a NetworkPolicy rejects them`;
+      this.#recordAttempt(codeOf(error) === 'ECONNREFUSED' ? evidence : undefined);
+    });
+    socket.on('connect', () => {
+      socket.setTimeout(REVERSE_IDLE_MS);
+      this.#recordAttempt(undefined);
+    });
     socket.on('timeout', () =>
       socket.destroy(
         socket.connecting ? new LateError('tcp-timeout', CONNECT_TIMEOUT_MS) : undefined,
@@ -104,6 +128,18 @@ export class ReverseConnector implements Disposable {
       // A connection carries one request, and the next may follow at once, as a push does after a probe.
       this.#planRound(1);
     });
+  }
+
+  /** @param evidence undefined if the attempt has succeeded, or proves nothing, as when a NetworkPolicy drops its packets */
+  #recordAttempt(evidence: string | undefined): void {
+    const isConnected = this.#idle.values().some((socket) => socket.readyState === 'open');
+    if (evidence === undefined || isConnected) {
+      this.#missingSince = undefined;
+      return;
+    }
+    const now = this.#deps.clock.now();
+    this.#missingSince ??= now;
+    if (now - this.#missingSince >= MISSING_AFTER_MS) this.#missing.resolve(evidence);
   }
 
   #logFailure(address: string, error: unknown): void {

@@ -13,6 +13,7 @@ import type { Settings } from '../../settings/settings.ts';
 import type { Login } from '../login.ts';
 import { checkToken } from './check-token.ts';
 import { exchange } from './exchange.ts';
+import { forgetMissingControllers, reportMissingControllers } from './missing-controllers.ts';
 import { PUSH_PATH, pushEndpoint } from './push-endpoint.ts';
 import { type AcceptedPush, PushSelector } from './push-selector.ts';
 import { fetchRoleId } from './role-id.ts';
@@ -73,9 +74,18 @@ export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
     'waiting for the controller to push a wrapped secret_id',
   );
 
+  const earlyExit = Promise.withResolvers<InitError>();
+  void pod.missingControllers?.then((evidence) => {
+    // A push shows that a controller is running, although the pod can't connect to it.
+    const error = pushCount === 0 ? reportMissingControllers(pod, evidence) : undefined;
+    if (error !== undefined) earlyExit.resolve(error);
+  });
+
   for (;;) {
-    const accepted = await selector.nextAccepted();
+    const accepted = await Promise.race([selector.nextAccepted(), earlyExit.promise]);
+    if (accepted instanceof InitError) throw accepted;
     if (accepted === undefined) break;
+    forgetMissingControllers(pod);
     const outcome = await exchange(pod, { mode, roleId }, accepted);
     if (!('result' in outcome)) return loginFromPush(pod, server, accepted, outcome);
     accepted.finish(outcome);
