@@ -121,7 +121,7 @@ function failedRead(typed: string, error: VaultError): InitError {
 const denied = (typed: string) => failedRead(typed, new FinalVaultError('denied', '', ''));
 
 function badLine(line: string): InitError {
-  const [problem = ''] = parseLines(line, 'variable', parseVariableLine).problems;
+  const problem = parseLines(line, 'variable', parseVariableLine).problems[0]?.problem ?? '';
   return new InitError(
     'bad-settings',
     `the annotation vault-env ${problem.replace(EXAMPLE_FOLDER, folder)}`,

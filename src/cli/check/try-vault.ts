@@ -90,7 +90,9 @@ async function tryWorkload(
     })),
     ...outputs.flatMap((output) => {
       const finding = findingFor(output, renderer);
-      return finding ? { ...finding, origin: locate.output(output.name, finding.message) } : [];
+      const line =
+        output.error?.cause instanceof TemplateError ? output.error.cause.line : undefined;
+      return finding ? { ...finding, origin: locate.output(output.name, line) } : [];
     }),
     ...(await expiringSecrets(checked, renderer, outputs, untriedRequest)),
   ];

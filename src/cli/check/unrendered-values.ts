@@ -29,10 +29,7 @@ export function unrenderedObjects(
   namespace: string,
 ): UnrenderedObject[] {
   const checkValues = valuesChecker(input);
-  // The title of one of a custom resource's several pods ends with its path.
-  const podsByTitle = Map.groupBy(workloads, ({ title }) =>
-    title.endsWith(')') ? title.replace(/ \(.*/s, '') : title,
-  );
+  const podsByTitle = Map.groupBy(workloads, ({ original }) => titleOf(original, namespace));
   return input.objects.flatMap((object) => {
     const title = titleOf(object, namespace);
     const pods = podsByTitle.get(title) ?? [];

@@ -64,7 +64,7 @@ function candidatesIn(source: Source): Candidate[] {
   if (input || isExcerpt) return [];
   const { nodes, error } = parseNodes(content, file);
   if (error) {
-    const invalidYaml = { content, problem: error.message };
+    const invalidYaml = { content, error };
     nodes.push({
       value: undefined,
       path: [],

@@ -62,7 +62,7 @@ export function predictFailures(app: EvaluatedApp, configMaps: ConfigMaps): Pred
     if (usedPaths.some((other) => overlap(other, path))) failures.push(`two files claim ${path}`);
     usedPaths.push(path);
     const error = source.kind === 'template' ? findTemplateError(source.text) : undefined;
-    if (error !== undefined) failures.push(`the template for ${path}, ${error}`);
+    if (error !== undefined) failures.push(`the template for ${path}, ${error.message}`);
   }
   const caConfigMap =
     app.variables.keepsRole && configMaps.isComplete ? app.variables.caConfigMap : '';

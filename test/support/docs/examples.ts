@@ -113,7 +113,8 @@ function parseExample({ kind, text, namespace }: Example): SecretRequest[] {
     kind === 'files'
       ? parseSecrets(expanded, '{{', { setting: 'vault-folder', reserved: [] })
       : parseLines(expanded, 'variable', parseVariableLine);
-  if (problems.length > 0) throw new Error(`${text.trim()}: ${problems.join('; ')}`);
+  if (problems.length > 0)
+    throw new Error(`${text.trim()}: ${problems.map(({ problem }) => problem).join('; ')}`);
   return files.flatMap(({ source }) =>
     source.kind === 'secret' ? source.request : parseTemplate(source.text).requests,
   );

@@ -9,7 +9,7 @@ import { annotationsOf } from '../model/workloads.ts';
 import { isTestHook } from '../references/mentions.ts';
 import { type Finding, unchecked, warning } from './finding.ts';
 import { PATH_IN_TEMPLATE } from './rules/lines.ts';
-import { configMapOf, linesOf, settingsOf, templatesOf, type WrittenPod } from './rules/rule.ts';
+import { configMapOf, type LocatedPod, linesOf, settingsOf, templatesOf } from './rules/rule.ts';
 
 export interface Excuse {
   readonly reason: string;
@@ -56,7 +56,7 @@ const INDEPENDENT = [
 /** A placeholder in a setting says nothing about the lines. */
 const ABOUT_SETTINGS = ['invalid-annotation', 'ignored-annotation', 'not-checked'];
 
-export function excusesFor(pod: WrittenPod, environment: Environment): Excuse[] {
+export function excusesFor(pod: LocatedPod, environment: Environment): Excuse[] {
   const excuses: Excuse[] = [];
   const add = (reason: string, covers = (name: string) => !INDEPENDENT.includes(name)) =>
     excuses.push({ reason, covers, name: 'placeholder' });
@@ -89,7 +89,7 @@ export function excusesFor(pod: WrittenPod, environment: Environment): Excuse[] 
 }
 
 /** The annotations' keys, a writer's entries and the references to virtual Secrets. */
-function otherTexts(written: WrittenPod, environment: Environment): string {
+function otherTexts(written: LocatedPod, environment: Environment): string {
   const { pod } = written;
   const references = environment['SECRET_REFERENCES'];
   return JSON.stringify([

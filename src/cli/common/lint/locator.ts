@@ -43,29 +43,31 @@ export class Locator {
     return origin.input ? { ...origin, field: { steps, line } } : origin;
   }
 
-  /** The policies and the init container report only sentences. This finds the first of the pod's annotations in one. */
+  /**
+   * The place of a finding that has none of its own: the first of the pod's annotations whose name is in the message, or
+   * vault-containers if the message quotes one of its entries.
+   */
   annotationIn(message: string): Origin | undefined {
     const annotations = annotationsOf(this.#workload.pod);
-    for (const [, word = '', line] of message.matchAll(
-      /(?<![\w./-])([\w./-]*\w)(?: line (\d+))?/g,
-    )) {
+    for (const [word] of message.matchAll(/(?<![\w./-])[\w./-]*\w/g)) {
       const key = [ANNOTATION_PREFIX + word, word].find((one) => Object.hasOwn(annotations, one));
-      if (key && /[/_-]/.test(word)) return this.annotation(key, Number(line) || undefined);
+      if (key && /[/_-]/.test(word)) return this.annotation(key);
     }
-    const isAboutList =
-      message.includes('has no container') && ANNOTATION.containers in annotations;
+    const listed = this.#valueOf(ANNOTATION.containers).match(/[^,\s]+/g) ?? [];
+    const isAboutList = listed.some((name) => message.includes(JSON.stringify(name)));
     return isAboutList ? this.annotation(ANNOTATION.containers) : undefined;
   }
 
-  /** @param problem may name a line of the template */
-  template(key: string, problem = ''): Origin | undefined {
+  template(key: string, line?: number): Origin | undefined {
     if (!Object.hasOwn(fields(this.#configMap.data), key)) return undefined;
-    const line = /\bline (\d+), column /.exec(problem)?.[1];
-    return originOf(this.#configMap, ['data', key], Number(line) || undefined);
+    return originOf(this.#configMap, ['data', key], line);
   }
 
-  /** Finds the line, the template, the reference or the writer's list that defines a file or variable. */
-  output(name: string, problem?: string): Origin | undefined {
+  /**
+   * Finds the line, the template, the reference or the writer's list that defines a file or variable.
+   * @param lineInTemplate counts only for a template in the ConfigMap
+   */
+  output(name: string, lineInTemplate?: number): Origin | undefined {
     const defines = (line: string) =>
       line
         .replace(/[=[#].*/s, '')
@@ -75,7 +77,7 @@ export class Locator {
       const index = this.#valueOf(key).trimStart().split('\n').findIndex(defines);
       if (index >= 0) return this.annotation(key, index + 1);
     }
-    return this.template(name, problem) ?? this.#reference(name) ?? this.template(LIST_KEY);
+    return this.template(name, lineInTemplate) ?? this.#reference(name) ?? this.template(LIST_KEY);
   }
 
   /** @param output `SECRET#KEY` or `volume NAME` */

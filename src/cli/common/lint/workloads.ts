@@ -1,17 +1,11 @@
 /** Plans each workload's secrets as its pod would, and applies the rules to it. */
 
-import { TEMPLATES_CONFIG_MAP } from '../../../pod/secrets/plan/grammar.ts';
-import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
-import { text } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
-import { ANNOTATION, annotationsAskingFor } from '../../../shared/wire/annotations.ts';
+import { annotationsAskingFor } from '../../../shared/wire/annotations.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { LIST_KEY } from '../../../writer/list.ts';
 import { type Admission, admit } from '../admission/admit.ts';
 import { InputError } from '../manifests/input-error.ts';
-import type { Origin } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
-import { type ContainerInputs, planPod } from '../model/pod-model.ts';
 import { Scope } from '../model/scope.ts';
 import { DEFAULT_LAYOUT, type Target } from '../model/target.ts';
 import {
@@ -20,11 +14,11 @@ import {
   type Workload,
   workloadsIn,
 } from '../model/workloads.ts';
-import { type PlannedEntry, planEntries } from '../model/writer-entries.ts';
 import { type Excuse, excusesFor } from './excuses.ts';
-import { type Finding, mistake, warning } from './finding.ts';
+import { type Finding, warning } from './finding.ts';
 import { Locator } from './locator.ts';
 import type { OwnFolder } from './own-folder.ts';
+import { checkPlan } from './plan.ts';
 import {
   expiringSecrets,
   ignoredAnnotations,
@@ -57,7 +51,7 @@ import {
   trailingComments,
   wildcards,
 } from './rules/lines.ts';
-import { isServed, type Plan, type Rule, type WrittenPod, withOwnExample } from './rules/rule.ts';
+import { isServed, type Plan, type Rule, type WrittenPod } from './rules/rule.ts';
 import { entriesOfSharedWriter } from './rules/shared-writer.ts';
 import { outageByWrongValue } from './rules/wrong-value.ts';
 import { templateConfigMap } from './template-configmap.ts';
@@ -183,81 +177,4 @@ function applyRules(
       findings.push(warning('not-checked', `not checked, because ${error.message}`));
     return unplanned;
   }
-}
-
-/** The name of the finding for a problem in this part of the init container's settings. */
-function findingNameFor(origin: string): string {
-  if (origin.includes(TEMPLATES_CONFIG_MAP) || origin.startsWith('the template'))
-    return 'invalid-template';
-  if (/^[A-Z_]+$/.test(origin)) return 'invalid-annotation';
-  return origin.startsWith('a reference') ? 'invalid-reference' : 'invalid-line';
-}
-
-/** The init container begins a problem in a template or in a path with the name of its file or variable. */
-function originOfProblem(setting: string, problem: string, locate: Locator): Origin | undefined {
-  const [name = ''] = problem.replace(/^for /, '').split(/:? /, 1);
-  if (setting.includes(TEMPLATES_CONFIG_MAP))
-    return locate.template(name, problem) ?? locate.annotation(ANNOTATION.templates);
-  return problem.startsWith('for ') ? locate.output(name) : undefined;
-}
-
-/** @param folder the namespace's folder in Vault */
-function checkPlan(model: WrittenPod, inputs: ContainerInputs, folder: string): Plan {
-  const { ANNOTATIONS_PATH, TEMPLATES_PATH } = inputs.environment;
-  if (!ANNOTATIONS_PATH) return { files: [], mistakes: [] };
-  const name = inputs.templates;
-  const configMap = model.configMaps.get(name);
-  const list = text(configMap?.data?.[LIST_KEY]);
-  if (list !== undefined) {
-    const { files, entries, mistakes } = checkWriter(list, folder, model.namespace);
-    const origin = model.locate.template(LIST_KEY);
-    return { files, entries, mistakes: mistakes.map((one) => ({ ...one, origin })) };
-  }
-
-  // The probes are left out, because a placeholder may still stand for a port.
-  const environment = {
-    ...inputs.environment,
-    TEMPLATES_PATH: configMap && TEMPLATES_PATH,
-    RESTART_CONTAINERS: undefined,
-    RESTART_PROBES: undefined,
-  };
-  const { files, problems } = planPod(model, { ...inputs, environment });
-  return {
-    files,
-    // The annotations' folder is empty if the policy has refused the pod's references, which is reported already.
-    mistakes: problems
-      .filter(({ variable }) => variable !== 'ANNOTATIONS_PATH')
-      .map(({ variable, problem }) => {
-        const subject = variable.includes(TEMPLATES_CONFIG_MAP)
-          ? `the ConfigMap ${name}:`
-          : variable;
-        const message = withOwnExample(`${subject} ${problem}`, folder);
-        return mistake(
-          findingNameFor(variable),
-          message,
-          originOfProblem(variable, problem, model.locate),
-        );
-      }),
-  };
-}
-
-/** Each key of a real Secret is planned as the file `ENTRY/KEY`, because Secrets in different namespaces can share a name. */
-function checkWriter(list: string, folder: string, namespace: string): Plan {
-  const entries: PlannedEntry[] = [];
-  const files: PlannedFile[] = [];
-  const mistakes: string[] = [];
-  try {
-    entries.push(...planEntries(list, folder, namespace));
-    for (const { id, sources } of entries) {
-      if (sources instanceof Error) mistakes.push(`the entry ${id}, ${sources.message}`);
-      else files.push(...sources.map(({ file }) => file));
-    }
-  } catch {
-    mistakes.push(`${LIST_KEY} is not a list of entries: let the chart vault-secrets write it`);
-  }
-  return {
-    files,
-    entries,
-    mistakes: mistakes.map((one) => mistake('invalid-entry', withOwnExample(one, folder))),
-  };
 }

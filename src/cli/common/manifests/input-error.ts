@@ -3,6 +3,13 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 /** An error in the arguments or files that `inject`, `check` or `convert` was given. The message tells the user what to do. */
 export class InputError extends Error {
   override readonly name = 'InputError';
+  /** The line of an error in the syntax of YAML. */
+  readonly line: number | undefined;
+
+  constructor(message: string, options?: ErrorOptions & { readonly line?: number }) {
+    super(message, options);
+    this.line = options?.line;
+  }
 }
 
 /** Nothing is cut off, because a chart's message often ends with the remedy. */

@@ -39,7 +39,7 @@ const VALUE_DEPENDENT = ['index', 'slice'];
 const MAX_COMBINATIONS = 3_000;
 
 /** Returns an error such as `line 2, column 7: eq cannot compare …`, or undefined if the template can work. */
-export function findTemplateError(source: string): string | undefined {
+export function findTemplateError(source: string): TemplateError | undefined {
   try {
     const scope: Scope = { variables: new Variables(), budget: new Budget() };
     for (const name of ['.', '$']) declare(scope, name, 'nothing');
@@ -49,8 +49,8 @@ export function findTemplateError(source: string): string | undefined {
     checkNodes(parseTemplate(source).nodes, scope);
     return undefined;
   } catch (error) {
-    if (error instanceof TemplateProblem) return new TemplateError(source, error).message;
-    if (error instanceof TemplateError) return error.message;
+    if (error instanceof TemplateProblem) return new TemplateError(source, error);
+    if (error instanceof TemplateError) return error;
     throw error;
   }
 }

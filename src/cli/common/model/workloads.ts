@@ -25,6 +25,8 @@ import {
 export interface Workload {
   /** The workload's name in messages, such as `Deployment shop/web`. */
   readonly title: string;
+  /** The kind of the manifest's object, which differs from that of `object` for a custom resource. */
+  readonly kind?: string | undefined;
   readonly namespace: string;
   /** The object that the admission policies evaluate. It contains `pod`, or is the pod itself. */
   readonly object: KubeObject;
@@ -77,10 +79,10 @@ function identify(
   object: KubeObject,
   defaultNamespace: () => string,
   suffix = '',
-): Pick<Workload, 'title' | 'namespace'> {
+): Pick<Workload, 'title' | 'kind' | 'namespace'> {
   const namespace = text(object.metadata?.namespace) ?? defaultNamespace();
   const title = sanitize(`${text(object.kind)} ${namespace}/${nameOf(object)}${suffix}`);
-  return { title, namespace };
+  return { title, kind: text(object.kind), namespace };
 }
 
 /** Also returns a message for each of these annotations that is outside a pod template, where it has no effect. */

@@ -20,8 +20,27 @@ import {
 import { parseVariableLine } from './variable-line.ts';
 import type { Volumes } from './volumes.ts';
 
-/** Reports a problem in the pod's settings. `origin` names the environment variable or annotation that has it. */
-export type ReportProblem = (origin: string, problem: string, mistake?: Mistake) => void;
+/** A part of what a pod requests. With it, a program finds the place of a problem without reading the message. */
+export interface RequestPart {
+  /** `template` is the template in a line, and `config-map` the ConfigMap of templates. */
+  readonly kind: 'line' | 'template' | 'config-map' | 'reference';
+  readonly annotation?: AnnotationName;
+  /** The name of the file or variable. */
+  readonly output?: string;
+  /** The line of the annotation, or of the output's template in the ConfigMap. */
+  readonly line?: number | undefined;
+}
+
+/**
+ * Reports a problem in the pod's settings.
+ * @param origin begins the message. Without a `part`, it is the name of an environment variable.
+ */
+export type ReportProblem = (
+  origin: string,
+  problem: string,
+  part?: RequestPart,
+  mistake?: Mistake,
+) => void;
 
 /** What a plan is made from, and where its problems go. */
 export interface PlanDeps {
@@ -56,19 +75,21 @@ export function readAnnotations(
   if (ownAnnotations.size + agentAnnotations.size === 0 && !hasOtherSecrets)
     report('ANNOTATIONS_PATH', 'names a folder without annotations');
   const parseOwnAnnotation = (name: AnnotationName): readonly SecretFile[] => {
-    const { files, problems, mistakes } = parseAnnotation(
+    const { files, problems } = parseAnnotation(
       name,
       ownAnnotations.get(name)?.trimStart() ?? '',
       environment,
     );
-    for (const problem of problems)
-      report(`the annotation ${name}`, problem, mistakes?.get(problem));
+    for (const { problem, line, mistake } of problems)
+      report(`the annotation ${name}`, problem, { kind: 'line', annotation: name, line }, mistake);
     return files;
   };
   const variables = parseOwnAnnotation('vault-env');
   const readTemplate = (path: string) =>
     decodeUnicode(volumes.read(join(agentRootOf(folder), path)));
-  const injectorFiles = agentFiles(agentAnnotations, readTemplate, report);
+  const injectorFiles = agentFiles(agentAnnotations, readTemplate, (origin, problem) =>
+    report(origin, problem, { kind: 'line' }),
+  );
   const files = [...parseOwnAnnotation('vault-secrets'), ...injectorFiles];
   return { files, variables, definitions: parseOwnAnnotation('vault-as-secret') };
 }
@@ -98,7 +119,7 @@ export function parseAnnotation(
   });
   if (limit.isExceeded) {
     const problem = `has references of the form $(NAME) that insert more than ${limit.text}: use fewer`;
-    return { files: [], problems: [problem] };
+    return { files: [], problems: [{ problem }] };
   }
   if (unknownReference === undefined) {
     const reserved = annotation === 'vault-secrets' ? ANNOTATED_FOLDER.reserved : [];
@@ -109,6 +130,6 @@ export function parseAnnotation(
   const known = '$(POD_NAME), $(POD_NAMESPACE), $(POD_SERVICE_ACCOUNT), $(POD_IP) or $(HOST_IP)';
   return {
     files: [],
-    problems: [`has ${sanitize(unknownReference)}, which is unknown: use ${known}`],
+    problems: [{ problem: `has ${sanitize(unknownReference)}, which is unknown: use ${known}` }],
   };
 }

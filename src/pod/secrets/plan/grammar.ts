@@ -46,10 +46,15 @@ export interface SecretSource extends RequestedSecret {
 
 export interface ParsedSecrets {
   readonly files: readonly SecretFile[];
-  /** Each problem starts with its line number. */
-  readonly problems: readonly string[];
-  /** The fields of those problems that the controllers can put into their own words. */
-  readonly mistakes?: ReadonlyMap<string, Mistake>;
+  readonly problems: readonly {
+    /** It starts with the number of the line, if it is about one. */
+    readonly problem: string;
+    readonly line?: number;
+    /** Its fields, if the controllers can put it into their own words. */
+    readonly mistake?: Mistake | undefined;
+    /** Whether the line would be valid without the others. */
+    readonly isConflict?: boolean;
+  }[];
 }
 
 /** The folder that the files are written to. */
@@ -115,8 +120,7 @@ export function parseLines(
   { delimiter = '{{', templates = TEMPLATES_CONFIG_MAP } = {},
 ): ParsedSecrets {
   const files: SecretFile[] = [];
-  const problems: string[] = [];
-  const mistakes = new Map<string, Mistake>();
+  const problems: ParsedSecrets['problems'][number][] = [];
   const lines = text.split(/\r?\n/);
   const spans = multilineTemplates(delimiter === '{{' ? lines : []);
   let last = -1;
@@ -124,6 +128,9 @@ export function parseLines(
     const trimmed = raw.trim();
     if (index <= last || trimmed === '' || trimmed.startsWith('#')) continue;
     last = spans.get(index) ?? index;
+    const line = index + 1;
+    const reportConflict = (message: string) =>
+      problems.push({ problem: `line ${line}: ${message}`, line, isConflict: true });
     try {
       if (last > index) {
         throw new LineError(
@@ -133,24 +140,21 @@ export function parseLines(
       for (const file of parse(raw.trimEnd())) {
         const other = files.find(({ path }) => overlap(path, file.path))?.path;
         if (other !== undefined) {
-          throw new LineError(
-            `the ${noun} ${file.path} is a duplicate: another line writes ${other}`,
-          );
+          reportConflict(`the ${noun} ${file.path} is a duplicate: another line writes ${other}`);
+          break;
         }
         files.push(file);
       }
     } catch (error) {
       if (!(error instanceof LineError)) throw error;
-      const problem = `line ${index + 1}: ${error.message}`;
-      problems.push(problem);
-      if (error.mistake) mistakes.set(problem, error.mistake);
+      problems.push({ problem: `line ${line}: ${error.message}`, line, mistake: error.mistake });
     }
     if (files.length + problems.length > MAX_LINES) {
-      problems.push(`line ${index + 1}: there are more than ${MAX_LINES} ${noun}s`);
+      reportConflict(`there are more than ${MAX_LINES} ${noun}s`);
       break;
     }
   }
-  return { files: files.slice(0, MAX_LINES), problems, mistakes };
+  return { files: files.slice(0, MAX_LINES), problems };
 }
 
 export class LineError extends Error {

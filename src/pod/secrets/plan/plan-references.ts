@@ -9,7 +9,7 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import { withoutFinalSlashes } from '../../../shared/base/slashes.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
-import type { ReportProblem } from './annotations.ts';
+import type { ReportProblem, RequestPart } from './annotations.ts';
 import type { PlannedFile } from './planned-file.ts';
 import { type FileOwner, modeFor, mountPointsIn, readersOf } from './reference-volumes.ts';
 import {
@@ -40,6 +40,7 @@ interface Need extends Omit<EnvReference, 'key'> {
 }
 
 const ANNOTATION = 'the annotation vault-as-secret';
+const DEFINITIONS: RequestPart = { kind: 'line', annotation: 'vault-as-secret' };
 
 /** @param definitions the lines of vault-as-secret, whose paths are `SECRET/` or `SECRET/KEY` */
 export function planReferences(
@@ -53,8 +54,9 @@ export function planReferences(
   const problems = references
     ? validateReferences(references)
     : ['has a control character in its name, a key or a path: remove that'];
-  for (const problem of problems) report('a reference to a Secret', problem);
-  for (const problem of definitions.flatMap(definitionProblem)) report(ANNOTATION, problem);
+  for (const problem of problems) report('a reference to a Secret', problem, { kind: 'reference' });
+  for (const problem of definitions.flatMap(definitionProblem))
+    report(ANNOTATION, problem, DEFINITIONS);
   if (references === undefined || problems.length > 0) return NO_REFERENCES;
 
   const folder = references.folder.replace('{namespace}', environment['POD_NAMESPACE'] ?? '');
@@ -131,6 +133,7 @@ function filesFor(need: Need, lines: readonly PlannedFile[], report: ReportProbl
     report(
       ANNOTATION,
       `is missing a line: the container ${sanitize(container)} needs ${what}, so add ${secret}/${key ?? 'KEY'} = PATH#FIELD`,
+      DEFINITIONS,
     );
   }
   return files;

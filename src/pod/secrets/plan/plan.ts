@@ -13,6 +13,7 @@ import {
   KUBELET_ENV_FILE,
   type PlanDeps,
   type ReportProblem,
+  type RequestPart,
   readAnnotations,
 } from './annotations.ts';
 import {
@@ -44,10 +45,10 @@ export interface SecretPlan {
   /** The containers to restart whenever a secret changes. */
   readonly restartableContainers: readonly RestartableContainer[];
   /** The problems in the settings. If there are any, the plan must not be used. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly (Problem & { readonly part?: RequestPart })[];
 }
 
-type OnError = (problem: string) => void;
+type OnError = (problem: string, place?: Pick<RequestPart, 'output' | 'line'>) => void;
 type PlanSettings = Pick<
   Settings,
   'mode' | 'keepRenewing' | 'statePath' | 'credentialsPath' | 'tokenFile'
@@ -61,9 +62,9 @@ export function planSecrets(
   settings: PlanSettings,
   volumes = MOUNTED_VOLUMES,
 ): SecretPlan {
-  const problems: Problem[] = [];
-  const report: ReportProblem = (variable, problem, mistake) =>
-    void problems.push({ variable, problem, ...(mistake && { mistake }) });
+  const problems: SecretPlan['problems'][number][] = [];
+  const report: ReportProblem = (variable, problem, part, mistake) =>
+    void problems.push({ variable, problem, ...(part && { part }), ...(mistake && { mistake }) });
   const deps = { environment, volumes, report };
   const reader = new EnvironmentReader(environment);
   const annotationsPath = reader.text('ANNOTATIONS_PATH');
@@ -72,7 +73,7 @@ export function planSecrets(
   const references = annotated?.references ?? NO_REFERENCES;
   const allFiles = [...files, ...references.files];
   const split = splitCertificate(allFiles);
-  if (split !== undefined) report('a certificate', `is refused: ${split}`);
+  if (split !== undefined) report('a certificate', `is refused: ${split}`, { kind: 'line' });
   const isEmpty = !annotationsPath && files.length + problems.length === 0;
   if (isEmpty) report('VAULT_SECRETS', 'names no file');
   if (settings.mode !== 'token') {
@@ -142,9 +143,12 @@ function planFiles(
   const linesSettingName = annotated ? 'vault-secrets' : 'VAULT_SECRETS';
   const templatesSettingName = annotated ? TEMPLATES_CONFIG_MAP : 'TEMPLATES_PATH';
   const output = annotated ? ANNOTATED_FOLDER : undefined;
-  const reportTemplates = (problem: string) => report(templatesSettingName, problem);
-  const reportFile = (problem: string) =>
-    report(annotated ? `in ${TEMPLATES_CONFIG_MAP},` : templatesSettingName, problem);
+  const reportTemplates: OnError = (problem) =>
+    report(templatesSettingName, problem, annotated && { kind: 'config-map' });
+  const reportFile: OnError = (problem, place) =>
+    annotated
+      ? report(`in ${TEMPLATES_CONFIG_MAP},`, problem, { kind: 'config-map', ...place })
+      : report(templatesSettingName, problem);
   const folder = reader.text('TEMPLATES_PATH');
   const emptyMessage = annotated
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
@@ -156,7 +160,7 @@ function planFiles(
     const isTaken = taken.some((path) => overlap(path, file.path));
     const problem =
       fileProblem(file.path, output) ?? (isTaken && `is written by ${linesSettingName}, too`);
-    if (problem) reportFile(`${sanitize(file.path)} ${problem}`);
+    if (problem) reportFile(`${sanitize(file.path)} ${problem}`, { output: file.path });
     else planned.push(...planFile(file, environment, reportFile, { delimiters: { left, right } }));
   }
   return planned;
@@ -164,7 +168,7 @@ function planFiles(
 
 function planLines(delimiters: Delimiters, { environment, report }: PlanDeps): PlannedFile[] {
   const { files, problems } = parseSecrets(environment['VAULT_SECRETS'] ?? '', delimiters.left);
-  for (const problem of problems) report('VAULT_SECRETS', problem);
+  for (const { problem } of problems) report('VAULT_SECRETS', problem);
   const reportLine = (message: string) => report('VAULT_SECRETS', message);
   // Each template in VAULT_SECRETS is one line long, so its "line 1" would be mistaken for line 1 of the variable.
   return files.flatMap((file) =>
@@ -182,8 +186,10 @@ function planAnnotated(
 ): { files: PlannedFile[]; references: PlannedReferences } {
   const { environment, report } = deps;
   const plan = (file: SecretFile) => {
-    const origin = file.source.kind === 'template' ? 'the template' : 'the line';
-    return planFile(file, environment, (message) => report(origin, `for ${message}`));
+    const kind = file.source.kind === 'template' ? 'template' : 'line';
+    return planFile(file, environment, (message) =>
+      report(`the ${kind}`, `for ${message}`, { kind, output: file.path }),
+    );
   };
   const annotated = readAnnotations(folder, deps);
   const files = annotated.files.flatMap(plan);
@@ -211,8 +217,9 @@ function planFile(
         : { kind: source.kind, template: parseTemplate(source.text, delimiters) };
     return [{ path, mode, source: withFullPaths(parsed, ownFolderOf(environment)) }];
   } catch (error) {
-    const message = isOneLine && error instanceof TemplateError ? error.inLine : messageOf(error);
-    onError(`${sanitize(path)}: ${message}`);
+    const inTemplate = error instanceof TemplateError ? error : undefined;
+    const message = isOneLine && inTemplate ? inTemplate.inLine : messageOf(error);
+    onError(`${sanitize(path)}: ${message}`, { output: path, line: inTemplate?.line });
     return [];
   }
 }

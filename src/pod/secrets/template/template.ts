@@ -56,6 +56,7 @@ export interface Template {
 /** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
 export class TemplateError extends Error {
   override readonly name = 'TemplateError';
+  readonly line: number;
   /** The message without the number of the line. */
   readonly inLine: string;
   /** Set if the template is in order, but a secret lacks one of its own fields. */
@@ -72,6 +73,7 @@ export class TemplateError extends Error {
     const column = Array.from(before.at(-1) ?? '').length + 1;
     const inLine = `column ${column}: ${message}`;
     super(`line ${before.length}, ${inLine}`);
+    this.line = before.length;
     this.inLine = inLine;
     this.isOverLimit = problem instanceof OverLimit;
     this.lacksVariable = problem instanceof MissingVariableProblem;

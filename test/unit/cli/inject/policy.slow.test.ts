@@ -351,7 +351,7 @@ test('annotations beside the pod template are named, those of the injector only 
 
 test('the init container refuses the folded lines that the policy warns of, and both accept similar lines', async () => {
   for (const line of FOLDED)
-    assert.match(parseSecrets(line, '{{').problems.join(), /several lines/);
+    assert.match(parseSecrets(line, '{{').problems[0]?.problem ?? '', /several lines/);
   for (const env of [
     'DSN = {{ with secret "a/b" }}user={{ .Data.user }} sslrootcert=/etc/ssl/ca.crt{{ end }}',
     'DSN = {{ with secret "a/b" }}user = {{ .Data.user }} password = {{ .Data.password }}{{ end }}',

@@ -96,5 +96,5 @@ test('references in an annotation insert at most 16 MiB', () => {
       A: 'a'.repeat(2 ** 17),
     });
   assert.deepEqual(withReferences(128).problems, []);
-  assert.match(withReferences(129).problems.join(), /insert more than 16 MiB/);
+  assert.match(withReferences(129).problems[0]?.problem ?? '', /insert more than 16 MiB/);
 });

@@ -123,8 +123,8 @@ export function templateErrors({ files, locate }: Pick<PlannedPod, 'files' | 'lo
     return error
       ? warning(
           'template-error',
-          `the template for ${path} fails if it reaches ${error}`,
-          locate.output(path, error),
+          `the template for ${path} fails if it reaches ${error.message}`,
+          locate.output(path, error.line),
         )
       : [];
   });

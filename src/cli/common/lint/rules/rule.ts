@@ -22,11 +22,14 @@ import type { Finding } from '../finding.ts';
 import { ANNOTATIONS_WITH_LINES, type Locator } from '../locator.ts';
 import type { OwnFolder } from '../own-folder.ts';
 
-export interface WrittenPod extends Workload, PodModel, OwnFolder {
+export interface LocatedPod extends Workload, PodModel {
   /** The object that has the pod, as it is in the input. */
   readonly original: ManifestObject;
-  readonly scope: Scope;
   readonly locate: Locator;
+}
+
+export interface WrittenPod extends LocatedPod, OwnFolder {
+  readonly scope: Scope;
   readonly target: Target;
 }
 
@@ -42,7 +45,7 @@ export interface PlannedPod extends WrittenPod, Admission, Plan {}
 
 export type Rule = (pod: PlannedPod) => readonly Finding[];
 
-interface Excerpt {
+export interface Excerpt {
   /** Such as `the annotation vault-env line 2`. */
   readonly where: string;
   readonly content: string;
@@ -51,7 +54,7 @@ interface Excerpt {
 }
 
 /** Without the comments. The lines are numbered as in the init container's messages. */
-export function linesOf({ pod, locate }: WrittenPod): Excerpt[] {
+export function linesOf({ pod, locate }: LocatedPod): Excerpt[] {
   return ANNOTATIONS_WITH_LINES.flatMap((key) =>
     (text(annotationsOf(pod)[key]) ?? '')
       .trimStart()
@@ -66,7 +69,7 @@ export function linesOf({ pod, locate }: WrittenPod): Excerpt[] {
 }
 
 /** The annotations that have a single value, such as vault-refresh. */
-export function settingsOf({ pod, locate }: WrittenPod): Excerpt[] {
+export function settingsOf({ pod, locate }: LocatedPod): Excerpt[] {
   return AUTHORS_ANNOTATIONS.flatMap(({ name }) => {
     const key = ANNOTATION_PREFIX + name;
     const content = text(annotationsOf(pod)[key])?.trim();
@@ -77,12 +80,12 @@ export function settingsOf({ pod, locate }: WrittenPod): Excerpt[] {
 }
 
 /** The ConfigMap that vault-templates names, if the input has it. */
-export function configMapOf({ pod, configMaps }: WrittenPod): ConfigMap | undefined {
+export function configMapOf({ pod, configMaps }: LocatedPod): ConfigMap | undefined {
   const name = text(annotationsOf(pod)[ANNOTATION.templates])?.trim();
   return name ? configMaps.get(name) : undefined;
 }
 
-export function templatesOf(pod: WrittenPod): Excerpt[] {
+export function templatesOf(pod: LocatedPod): Excerpt[] {
   const { metadata, data } = configMapOf(pod) ?? {};
   return Object.entries(fields(data))
     .filter(([key]) => key !== LIST_KEY)

@@ -16,7 +16,7 @@ export interface Node {
   /** Whether it is part of a component with `enabled: false`. */
   readonly isDisabled?: boolean | undefined;
   /** Set instead of `value` for a string that should hold YAML, but is invalid. */
-  readonly invalidYaml?: { readonly content: string; readonly problem: string };
+  readonly invalidYaml?: { readonly content: string; readonly error: InputError };
   /** @param line a line of the text at `steps`, from 1 */
   originAt(steps?: readonly Step[], line?: number): Origin;
 }
@@ -138,10 +138,11 @@ function documentsInString(node: Node, content: string): Node[] {
   const key = keyOf(node);
   const isYaml = /^(|patch|\d+|\w*values|\w*template)$/i.test(key) || isYamlOrTemplateName(key);
   if (!(isYaml && MAY_CONCERN_US.test(content))) return [];
-  const { nodes, error } = parseNodes(content, 'the text', (line) => node.originAt([], line));
+  const title = `the text in ${node.path.join('.') || 'the values'}`;
+  const { nodes, error } = parseNodes(content, title, (line) => node.originAt([], line));
   const mustBeValid = key === '' || key === 'patch' || /\.ya?ml$/.test(key);
   if (error && mustBeValid && seemsToRequest(content) && isBeyondRepair(content))
-    return [{ ...node, value: undefined, invalidYaml: { content, problem: error.message } }];
+    return [{ ...node, value: undefined, invalidYaml: { content, error } }];
   return nodes
     .filter(({ value }) => isObject(value) || Array.isArray(value))
     .map((one) => ({ ...one, isDisabled: node.isDisabled }));

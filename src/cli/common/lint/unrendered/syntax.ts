@@ -52,9 +52,7 @@ export function checkSyntax(nodes: readonly Node[], isForWriter: boolean): Findi
 
 function invalidYamlIn(node: Node): Finding[] {
   if (node.invalidYaml === undefined) return [];
-  const { problem } = node.invalidYaml;
-  const line = Number(/ on line (\d+)/.exec(problem)?.[1]) || undefined;
-  const message = problem.replace('the text', `the text in ${node.path.join('.') || 'the values'}`);
+  const { message, line } = node.invalidYaml.error;
   return [mistake('invalid-yaml', message, node.originAt([], line))];
 }
 
@@ -129,22 +127,22 @@ function invalidLines(node: Node, name: string, value: string, where: string): F
   if (syntax === undefined || !/[^\w-]/.test(value.trim())) return [];
   // The messages number the lines from the first one that isn't blank.
   const blankLines = value.split('\n').findIndex((line) => line.trim() !== '');
-  const located = (finding: string, problem: string): Finding =>
+  const located = (finding: string, problem: string, line = 0): Finding =>
     mistake(
       finding,
       withOwnExample(`${where}, ${problem}`, '.'),
-      node.originAt([], blankLines + Number(/\d+/.exec(problem))),
+      node.originAt([], blankLines + line),
     );
   const lines = finalLinesOf(value.trimStart());
   // The branches of a condition can define the same name.
   const hasBranches = /\{[{%]-?\s*(if|else|with|range)\b/.test(value);
   return [
     ...parseAnnotation(syntax, lines.join('\n'), {})
-      .problems.filter((one) => !(hasBranches && /is a duplicate|there are more than/.test(one)))
-      .map((problem) => located('invalid-line', problem)),
+      .problems.filter(({ isConflict }) => !(hasBranches && isConflict))
+      .map(({ problem, line }) => located('invalid-line', problem, line)),
     ...lines.flatMap((line, index) =>
       templateProblemsIn(syntax, line).map((problem) =>
-        located('invalid-template', `line ${index + 1}: in its template, ${problem}`),
+        located('invalid-template', `line ${index + 1}: in its template, ${problem}`, index + 1),
       ),
     ),
   ];

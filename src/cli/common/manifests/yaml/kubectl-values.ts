@@ -74,8 +74,9 @@ export class DocumentValues {
     const [error] = document.errors;
     if (error !== undefined) {
       const isStrict = STRICT_RULES.some(([cause]) => cause.test(error.message));
-      const message = `${file} is not valid YAML ${describeError(error)}`;
-      throw isStrict ? new StrictYamlError(message) : new InputError(message);
+      const { line, remedy } = describeError(error);
+      const message = `${file} is not valid YAML on line ${line}${remedy}`;
+      throw isStrict ? new StrictYamlError(message, { line }) : new InputError(message, { line });
     }
     this.#file = file;
     this.#limit = limit;
@@ -177,12 +178,12 @@ const REMEDIES: Remedies = [
 ];
 
 /** Describes the error without the parser's own message, because that quotes the source, which may be a Secret. */
-function describeError({ code, linePos, message }: YAMLError): string {
+function describeError({ code, linePos, message }: YAMLError): { line: number; remedy: string } {
   const { line = 1, col } = linePos?.[0] ?? {};
   // A quote that is never closed is noticed only after the end of the last line.
   const isPastEnd = code === 'MISSING_CHAR' && col === 1;
   const remedy = REMEDIES.find(([cause]) => cause.test(message))?.[1] ?? '';
-  return `on line ${isPastEnd ? line - 1 : line}${remedy}`;
+  return { line: isPastEnd ? line - 1 : line, remedy };
 }
 
 export function isMerge({ key }: Pair): boolean {

@@ -33,7 +33,7 @@ test('a template that fails with any secret is found without one', async () => {
   const data = { data: SECRETS['secret/data/app'], metadata: { version: 1 } };
   for (const [template, reason] of FAILING) {
     assert.ok(
-      findTemplateError(template)?.includes(reason),
+      findTemplateError(template)?.message.includes(reason),
       `${template}: ${findTemplateError(template)}`,
     );
     await assert.rejects(async () =>

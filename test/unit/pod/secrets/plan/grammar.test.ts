@@ -154,8 +154,10 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
 for (const [line, problem] of Object.entries(REFUSED)) {
   test(`refuses ${line}`, () => {
     const { files, problems } = parseSecrets(`# a comment\n\n${line}\n`, '{{');
-    assert.deepEqual([files.length, problems.length, problems[0]?.slice(0, 8)], [0, 1, 'line 3: ']);
-    assert.match(problems[0]?.slice(8) ?? '', problem);
+    const [first = assert.fail()] = problems;
+    assert.deepEqual([files.length, problems.length, first.line], [0, 1, 3]);
+    assert.equal(first.problem.slice(0, 8), 'line 3: ');
+    assert.match(first.problem.slice(8), problem);
   });
 }
 
@@ -167,7 +169,7 @@ test('refuses two lines for one file, also as a folder and a file in it', () => 
     ['a/b', 'a'],
   ]) {
     const { problems } = parseSecrets(`${one} = x/y\n${other} = x/z`, '{{');
-    assert.match(problems[0] ?? '', /is a duplicate/, `${one} ${other}`);
+    assert.match(problems[0]?.problem ?? '', /is a duplicate/, `${one} ${other}`);
   }
   assert.deepEqual(parseSecrets('a/b = x/y\na/c = x/y\nab = x/y', '{{').problems, []);
 });
@@ -176,7 +178,9 @@ test('refuses more than 100 lines', () => {
   const lines = Array.from({ length: 102 }, (_, index) => `f${index} = a/b`).join('\n');
   const { files, problems } = parseSecrets(lines, '{{');
   assert.equal(files.length, 100);
-  assert.deepEqual(problems, ['line 101: there are more than 100 files']);
+  assert.deepEqual(problems, [
+    { problem: 'line 101: there are more than 100 files', line: 101, isConflict: true },
+  ]);
 });
 
 test('any line has a result, and no file is outside of its folder', async () => {
@@ -200,7 +204,10 @@ test('a template of several lines causes one error, and the lines after it are s
   for (const start of ['a = ', 'a =\n', 'a = |\n  ']) {
     const template = '{{- with secret "a/b" }}\nuser={{ .Data.user }}\ntext\n{{- end }}';
     const { files, problems } = parseSecrets(`${start}${template}\nb = a/b`, '{{');
-    assert.match(problems.join('\n'), /^line 1: the template spans several lines.*$/);
+    assert.match(
+      problems.map(({ problem }) => problem).join('\n'),
+      /^line 1: the template spans several lines.*$/,
+    );
     assert.deepEqual(
       files.map(({ path }) => path),
       ['b'],
