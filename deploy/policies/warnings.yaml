@@ -86,7 +86,7 @@ spec:
           (variables.asksUs ? []
             : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
               .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value)) +
-              variables.malformedVariables + variables.malformedFiles + variables.malformedDefinitions + variables.tooLittleMemory) +
+              variables.malformedLines + variables.tooLittleMemory) +
           (request.kind.kind == 'Pod' ? [] : variables.expiryWarnings)).distinct()
     - name: remarks
       expression: |-

@@ -81,5 +81,4 @@
   expression: |-
     variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin +
     variables.misplacedInjectorRequests + variables.requestInSkippedNamespace + variables.overriddenVariables +
-    (!variables.asksUs ? [] : variables.problems + variables.malformedVariables + variables.malformedFiles +
-      variables.malformedDefinitions + variables.tooLittleMemory)
+    (!variables.asksUs ? [] : variables.problems + variables.malformedLines + variables.tooLittleMemory)

@@ -68,7 +68,7 @@ export function appsOf(
   ];
   if (inputs.templates && !configMaps.has(inputs.templates))
     problems.push(`its templates are in the ConfigMap ${inputs.templates}: add that to the input`);
-  if (problems.length > 0) throw refusal(problems);
+  if (problems.length > 0) throw refusal([...new Set(problems)]);
 
   const annotated = policy.hasAnnotatedSecrets && files.length > 0 ? policy.apps : [];
   return [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])]

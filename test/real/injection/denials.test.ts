@@ -1,7 +1,10 @@
 /** The policy that denies a workload with an error, and the small one for clusters that use `inject`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
+import { admit } from '../../../src/cli/common/admission/admit.ts';
 import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
+import { workloadsIn } from '../../../src/cli/common/model/workloads.ts';
 import { examineWorkloads } from '../../../src/cli/doctor/remote/workloads.ts';
 import { systemClock } from '../../../src/shared/base/clock.ts';
 import { findCredentials } from '../../../src/shared/kube/api/credentials.ts';
@@ -12,7 +15,14 @@ import { CHART } from '../../support/chart/helm.ts';
 import { type KubeObject, renderedObjects } from '../../support/chart/rendered-chart.ts';
 import { shownWorkloads } from '../../support/docs/shown-workloads.ts';
 import { injected } from '../../support/inject/inject.ts';
-import { podAskingFor, withApp } from '../../support/inject/pods.ts';
+import {
+  DENIED_LINES,
+  KEYS,
+  mutatedLines,
+  WORKING,
+  webWithLines,
+} from '../../support/inject/lines.ts';
+import { numbered, podAskingFor, withApp } from '../../support/inject/pods.ts';
 import { keyRef } from '../../support/inject/references.ts';
 import { ADMITTED, DENIED, KV, LEASE, web } from '../../support/inject/workload-errors.ts';
 import { shared } from '../../support/installation/shared.ts';
@@ -81,6 +91,46 @@ test('a workload that works is admitted', async () => {
   for (const [what, object] of Object.entries(ADMITTED))
     assert.equal(await denialOf(object), undefined, what);
   assert.equal(await denialOf(web({ env: 'A = legacy/creds/db#a' })), undefined);
+});
+
+test('a line is denied until the advice is followed, and one that works is admitted', async () => {
+  for (const [key, lines, advice, corrected] of DENIED_LINES) {
+    const denial = (await denialOf(webWithLines(key, lines))) ?? assert.fail(`admitted: ${lines}`);
+    assert.ok(denial.includes(advice), denial);
+    assert.equal(await denialOf(webWithLines(key, corrected)), undefined);
+  }
+  for (const key of KEYS)
+    for (const line of WORKING[key])
+      assert.equal(await denialOf(webWithLines(key, line)), undefined);
+  const withoutFolder = webWithLines('env', KV, { approle: 'web', 'role-id': 'id' });
+  assert.match((await denialOf(withoutFolder)) ?? '', /has none: write the full path/);
+});
+
+test("the API server and the command line's evaluator deny the same random lines", async () => {
+  const seed = Number(process.env['SEED'] ?? 1);
+  const numRuns = Number(process.env['FUZZ'] ?? 50);
+  for (const key of KEYS) {
+    for (const lines of await fc.sample(mutatedLines(key), { seed, numRuns })) {
+      const object = webWithLines(key, lines);
+      const isDenied = (await denialOf(object)) !== undefined;
+      const [one = assert.fail()] = workloadsIn(object, () => 'shop');
+      assert.equal(isDenied, admit(one, 'secret/apps').warnings.errors.length > 0, lines);
+    }
+  }
+});
+
+// The policy fails open, so a denial shows that it has stayed within its budget, also for the object before the update.
+test('an error is found among 100 long lines', async () => {
+  const filler = 'x'.repeat(2_000);
+  for (const [name, line] of Object.entries({
+    templates: `A% [0400] = {{ with secret "./db" }}${filler}{{ end }}`,
+    paths: `A% [optional base64] = ssh/sign/web#signed_key public_key=${filler}`,
+  })) {
+    const endingWith = (last: string) =>
+      withMetadata(webWithLines('env', [...numbered(99, line), last].join('\n')), { name });
+    await plane.request('POST', pathOf(FAULTY), endingWith(KV));
+    assert.match((await denialOf(endingWith('A1 = ../db#a'), 'PUT')) ?? '', /full path.*than once/);
+  }
 });
 
 test("a request in kube-system or the controllers' namespace is denied, but none in a namespace that another installation may serve", async () => {

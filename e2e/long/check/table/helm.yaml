@@ -22,7 +22,7 @@
       pod.boostport.com/vault-env: |
         DB_PASSWORD = secret/apps/{{ .Release.Namespace }}/db#password
   check: fails
-  node: VaultSecretFailed .*DB_PASSWORD
+  node: 'refused: .*has the line'
 
 - name: a wrapped template through tpl
   values: |
@@ -37,8 +37,8 @@
     podAnnotations:
       pod.boostport.com/vault-env: |
         DB_PASSWORD = {{`{{ with secret "./db" }}{{ .Data.data.password }}{{ end }}`}}
-  check: warns
-  node: 'wrong: DB_PASSWORD'
+  check: fails
+  node: 'refused: .*still escaped for Helm'
 
 - name: a value that is not set, through tpl
   values: |

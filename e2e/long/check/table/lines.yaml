@@ -150,7 +150,7 @@
     pod.boostport.com/vault-env: |
       DB_PASSWORD = ./db#password # rotated monthly
   check: fails
-  node: VaultSecretFailed .*line 1
+  node: 'refused: .*has the line'
 
 - name: an absolute name for a file
   annotations: |
@@ -158,7 +158,7 @@
       /etc/app/password = ./db#password
   wants: { /etc/app/password: s3cret }
   check: fails
-  node: VaultSecretFailed .*line 1
+  node: 'refused: .*has the line'
 
 - name: a misspelt engine, which a developer can't tell from a hidden one
   annotations: |

@@ -88,7 +88,7 @@
       DB_USER = ./db#user
       DB_PASSWORD = ./db#password
   check: fails
-  node: VaultSecretFailed .*line 1
+  node: 'refused: .*has the line'
 
 - name: a misspelt annotation
   annotations: |

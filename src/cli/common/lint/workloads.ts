@@ -42,6 +42,7 @@ import {
   neededRole,
   unservedNamespace,
 } from './rules/cluster.ts';
+import { unreportedDenials } from './rules/denials.ts';
 import {
   emptySubPaths,
   helmEscapes,
@@ -168,6 +169,7 @@ function applyRules(
     const planned = { ...written, ...admission, ...checkPlan(written, admission.inputs, folder) };
     // If a policy can't be evaluated, as with a placeholder for a number, the other rules' findings are unreliable too.
     findings.push(...RULES.flatMap((rule) => rule(planned)));
+    findings.push(...unreportedDenials(planned, findings));
     const { inputs, files, entries } = planned;
     const { environment } = inputs;
     return { inputs, environment, files, entries, findings, isServed: isServed(planned) };

@@ -1,11 +1,7 @@
 /** `check` and `inject` fail for the workloads that the API server denies, and for none that it admits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import * as fc from 'fast-check';
-import { admit } from '../../../../src/cli/common/admission/admit.ts';
 import { checkWorkloads } from '../../../../src/cli/common/lint/workloads.ts';
-import { workloadsIn } from '../../../../src/cli/common/model/workloads.ts';
-import { fewerIfBrief } from '../../../support/brief.ts';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { inject, injected, policyWith } from '../../../support/inject/inject.ts';
 import { LOGINS, podAskingFor, withApp } from '../../../support/inject/pods.ts';
@@ -79,54 +75,10 @@ test('an app that mounts the ConfigMap of its templates fails the check, but can
   }
 });
 
-const PARTS = fc.constantFrom(
-  ...[
-    '',
-    ' ',
-    '\t',
-    '\r',
-    '\u00a0',
-    '\u200b',
-    '"',
-    "'",
-    '=',
-    ' = ',
-    '#',
-    '/',
-    ',',
-    ', B',
-    '*',
-    '.',
-    ':',
-    '[optional]',
-    ' [0400] ',
-  ],
-  ...['a', 'b/c', '#d', ' e=f', ' g="h = i/j#k"', '?version=1', '$(POD_NAME)', '{{ "x" }}'],
-);
-const LINES = {
-  env: ['A = b/c#d', 'A, B = b/c', 'A = {{ with secret "b/c" }}{{ .Data.d }}{{ end }}'],
-  secrets: ['a = b/c', 'a/ = b/c', 'a = {{ with secret "b/c" }}{{ .Data.d }}{{ end }}'],
-  'as-secret': ['db/ = b/c', 'db/a = b/c#d'],
-};
-
-test('the policy denies no line with which the app gets its secret', async () => {
-  const edit = fc.tuple(fc.nat(), PARTS);
-  for (const [key, samples] of Object.entries(LINES)) {
-    const spec = key === 'as-secret' ? withApp({ env: [keyRef('A', 'a', { name: 'db' })] }) : {};
-    const isSound = async (sample: string, edits: readonly (readonly [number, string])[]) => {
-      const line = edits.reduce((text, [position, part]) => {
-        const at = position % (text.length + 1);
-        return text.slice(0, at) + part + text.slice(at);
-      }, sample);
-      const [one = assert.fail()] = workloadsIn(web({ [key]: line }, spec), () => 'shop');
-      const { errors } = admit(one, 'secret/apps').warnings;
-      if (errors.length === 0) return;
-      assert.notDeepEqual(findingsFor(web({ [key]: line }, spec)), [], errors.join());
-    };
-    const lines = fc.constantFrom(...samples);
-    await fc.assert(fc.asyncProperty(lines, fc.array(edit, { maxLength: 2 }), isSound), {
-      seed: Number(process.env['SEED'] ?? 1),
-      numRuns: fewerIfBrief(Number(process.env['FUZZ'] ?? 300)),
-    });
-  }
+test('an error that no rule and no verdict knows fails the check', () => {
+  const spec = {
+    ...withApp({ env: [keyRef('A', 'a')] }),
+    volumes: [{ name: 'kubernetes-vault-env' }],
+  };
+  assert.deepEqual(findingsFor(web({}, spec)), ['invalid-reference']);
 });

@@ -106,6 +106,9 @@ expectHeading('has errors', [
     /helm-expression/,
   ],
   ['Helm in a setting', webWith({ templates: '{{ include "name" . }}' }), /helm-expression/],
+  ["Helm's escape", webWith({ env: `A = {{\`${TEMPLATE}\`}}` }), /helm-escape/],
+  ["Helm's escape in a ConfigMap", withTemplates({ a: `{{\`${TEMPLATE}\`}}` }), /helm-escape/],
+  ['two lines in one', webWith({ env: 'A = ./db#a;B=./db#b' }), /its own line.*\[invalid-line/],
   ['lines as a label', pod({ labels: annotations }), /misplaced.* metadata.labels/],
   ['annotations in the spec', pod({}, { annotations }), /misplaced.* spec.annotations/],
   ['annotations beside metadata', { ...pod({}), annotations }, /misplaced/],
@@ -190,7 +193,6 @@ expectHeading('has warnings', [
     webWith({ secrets: 'a.env [only=DB_*] = ./db' }),
     /each field.*\[wildcard/,
   ],
-  ["Helm's escape", webWith({ env: `A = {{\`${TEMPLATE}\`}}` }), /helm-escape/],
   [
     "the shell's spelling",
     webWith({ env: `A = kv/\${POD_NAMESPACE}/db#a` }),

@@ -15,7 +15,14 @@ import {
 } from '../../../../shared/wire/mistakes.ts';
 import { findTemplateError } from '../../model/template-check.ts';
 import { type Finding, mistake, warning } from '../finding.ts';
-import { configMapOf, linesOf, type PlannedPod, settingsOf, templatesOf } from './rule.ts';
+import {
+  configMapOf,
+  type LocatedPod,
+  linesOf,
+  type PlannedPod,
+  settingsOf,
+  templatesOf,
+} from './rule.ts';
 
 const HELM_EXPRESSION =
   /\{\{(?=[^{}]*(?<![\w)])\.(?:Release|Values|Chart|Capabilities|Files)\.|-?\s*(?:include|tpl) )[^{}]*\}\}/;
@@ -43,16 +50,20 @@ export function helmExpressions(pod: PlannedPod): Finding[] {
   );
 }
 
-/** A template that is quoted to get it past Helm, in a chart that doesn't evaluate it. */
-const HELM_ESCAPE = /\{\{-?\s*`[^`]*\b(?:secret|pkiCert) +"/;
+/**
+ * A template that reads from Vault, and is quoted to get it past Helm, in a chart that doesn't evaluate it. The admission
+ * policy has the same expression, but can't see a ConfigMap.
+ */
+const HELM_ESCAPE =
+  /\{\{-?\s*(`[^`]*|"[^"]*)\{\{(["`] *\}\})?([^`{}]*[ (=])?((secret|pkiCert) +[\\"($]|env +\\?"VAULT_)/;
 
-export function helmEscapes(pod: PlannedPod): Finding[] {
+export function helmEscapes(pod: LocatedPod): Finding[] {
   return [...linesOf(pod), ...templatesOf(pod)]
     .filter(({ content }) => HELM_ESCAPE.test(content))
     .map(({ where, origin }) =>
-      warning(
+      mistake(
         'helm-escape',
-        `${where} is still escaped for Helm, so the app gets the template's text: remove {{\` and \`}}`,
+        `${where} is still escaped for Helm, so the app would get the template's text: remove the escape, such as {{\` and \`}}. If you do want that text, write print before its opening quote`,
         origin(),
       ),
     );

@@ -148,17 +148,19 @@ spec:
     # Whether the controllers roll out workloads.
     - name: rollouts
       expression: 'true'
-    # The lines of vault-env and vault-secrets, without comments. The init container refuses more than 100.
+    # The lines of vault-env, vault-secrets and vault-as-secret, without comments. The init container refuses more than 100.
     - name: lines
       expression: |-
-        ['env', 'secrets'].transformMapEntry(i, key, {key:
+        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key:
           ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
     # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
     # One name over the limit is enough to notice that there are too many.
-    - name: envNames
+    - name: writtenEnvNames
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
-          .join(',').findAll(r'[\w.-]+', 101).distinct()
+          .join(',').findAll(r'[\w.-]+', 101)
+    - name: envNames
+      expression: variables.writtenEnvNames.distinct()
     - name: optionalEnvNames
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
