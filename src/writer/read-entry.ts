@@ -10,6 +10,7 @@ import { answersIn, type OutputDeps, renderOutputs } from '../pod/secrets/write/
 import type { Clock } from '../shared/base/clock.ts';
 import { fieldsIn } from '../shared/base/json.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
+import { decodeFields } from './decode-fields.ts';
 import { inSource, unusable } from './entry-error.ts';
 import { type Flaw, flawOfGap, idOf } from './flaws.ts';
 import type { Content } from './kept-secret.ts';
@@ -116,7 +117,9 @@ async function render(
   if (output.error) throw output.error;
   const content = output.files[0]?.content ?? '';
   const values =
-    key === undefined ? splitFields(entry, String(content), answers) : [[key, content] as const];
+    key === undefined
+      ? splitFields(entry, decodeFields(content), answers)
+      : [[key, content] as const];
   return { values, answers, gaps };
 }
 

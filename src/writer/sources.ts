@@ -63,7 +63,14 @@ function parseSource(
     const source = withFullPaths(
       line?.kind === 'secret'
         ? { ...line, format, acceptsNull: true }
-        : { kind: 'template', template: { ...parseTemplate(text), noValue } },
+        : {
+            kind: 'template',
+            template: {
+              ...parseTemplate(text),
+              noValue,
+              roundsNumbers: entry.valuesLike !== undefined,
+            },
+          },
       folder,
     );
     const reference = { name, optional: false };

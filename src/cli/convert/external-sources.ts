@@ -167,7 +167,7 @@ function extractedFrom(secret: KvSecret, ref: RemoteRef, prefix: string): Extrac
     );
   const field = fieldOf(ref);
   const members = field
-    ? `(parseJSON (index (textFields ${secret.fields}) "${field}"))`
+    ? `(parseJSONRounded (index (textFields ${secret.fields}) "${field}"))`
     : secret.fields;
   const expression = prefix ? `(prefixKeys "${prefix}" ${members})` : members;
   const plainSource = field ? secret.field(field).text : secret.source;

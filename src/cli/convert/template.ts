@@ -23,6 +23,7 @@ const SAME_NAME =
 const FUNCTIONS: ReadonlyMap<string, string> = new Map([
   ...SAME_NAME.split(' ').map((name) => [name, name] as const),
   ...SPRIG_NAMES,
+  ...['fromJson', 'mustFromJson'].map((name) => [name, 'parseJSONRounded'] as const),
   ['coalesce', 'or | sprig_default nil'],
   ['indent', 'nindent | trimPrefix "\\n"'],
 ]);

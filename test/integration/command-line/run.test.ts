@@ -599,3 +599,14 @@ test('Ctrl-C in a terminal reaches the command once', async () => {
   child.stdin.write('\x03');
   assert.equal((await ended).ending, 11);
 });
+
+test('the command gets every digit of a number, and never a replacement for bytes', async () => {
+  await put('apps/shop/ids', { json: '{"id":9007199254740993}', raw: '/u0=' });
+  const withIds = (body: string) =>
+    webWith({ env: `A = {{ with (secret "./ids").Data.data }}{{ ${body} }}{{ end }}` });
+  const parsed = await run(withIds('(parseJSON .json).id'), 'echo "$A"');
+  assert.equal(parsed.stdout, '9007199254740993\n');
+  const binary = await run(withIds('.raw | base64Decode | toJSON'), 'echo started');
+  assert.equal(binary.stdout, '');
+  assert.match(binary.stderr, /aren't UTF-8 text, from the field raw/);
+});

@@ -217,6 +217,10 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
       '3 4 4 6 4 -1 13',
     ],
     [
+      '{{multiply 4294967296 4294967297}} {{parseInt "9223372036854775807"}}',
+      '4294967296 9223372036854775807',
+    ],
+    [
       '{{parseInt ""}} {{parseBool "true"}} {{parseBool ""}} {{parseBool "F"}}',
       '0 true false false',
     ],

@@ -54,7 +54,7 @@ export function agentFiles(
     const mode = Number.parseInt(option('agent-inject-perms') ?? '644', 8);
     try {
       const text = templateOf(option, annotations, readTemplate);
-      files.push({ path, mode, source: { kind: 'template', text } });
+      files.push({ path, mode, source: { kind: 'template', text, roundsNumbers: true } });
     } catch (error) {
       reportAnnotation(
         'agent-inject-template-file',

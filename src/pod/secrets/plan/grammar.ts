@@ -25,7 +25,9 @@ export interface SecretFile {
   readonly path: string;
   /** The permission bits, as for chmod. If undefined, CREDENTIALS_MODE applies. */
   readonly mode: number | undefined;
-  readonly source: SecretSource | { readonly kind: 'template'; readonly text: string };
+  readonly source:
+    | SecretSource
+    | { readonly kind: 'template'; readonly text: string; readonly roundsNumbers?: true };
 }
 
 /** Selects fields from one Vault secret. If an optional secret does not exist, its file is not written. */

@@ -214,7 +214,13 @@ function planFile(
     const parsed =
       source.kind === 'secret'
         ? source
-        : { kind: source.kind, template: parseTemplate(source.text, delimiters) };
+        : {
+            kind: source.kind,
+            template: {
+              ...parseTemplate(source.text, delimiters),
+              roundsNumbers: source.roundsNumbers,
+            },
+          };
     return [{ path, mode, source: withFullPaths(parsed, ownFolderOf(environment)) }];
   } catch (error) {
     const inTemplate = error instanceof TemplateError ? error : undefined;

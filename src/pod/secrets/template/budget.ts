@@ -2,7 +2,8 @@
  * Limits the time and the memory of one evaluation. Counting steps is not enough, because one step can copy a megabyte
  * or make a list of a million items. The limits are counts, so a template gets the same result on every machine.
  */
-import { isList, isMap, OverLimit, textOf, type Value } from './values.ts';
+import { ExactNumber } from './exact-number.ts';
+import { BrokenString, isList, isMap, OverLimit, textOf, type Value } from './values.ts';
 
 const MAX_STEPS = 1_000_000;
 /** A unit of work is about a nanosecond. */
@@ -22,7 +23,7 @@ const WORK_PER_BYTE: ReadonlyMap<string, number> = new Map([
   ...names('list dict slice trimPrefix trimSuffix').map(costing(COPYING_WORK_PER_BYTE)),
   ...names('in contains html trim trimSpace base64Encode').map(costing(0.5)),
   ...names('split splitList').map(costing(1)),
-  ...names('loop parseJSON').map(costing(4)),
+  ...names('loop parseJSON parseJSONRounded').map(costing(4)),
   ...names('toUpper toLower').map(costing(WORK_PER_CHARACTER)),
 ]);
 /** These functions pass quickly over most of a text, but are slow for each character that they escape or remove. */
@@ -31,7 +32,7 @@ const WORK_PER_EDITED_BYTE = 16;
 const WORK_PER_FIELD = 32;
 
 /** What V8 takes for a reference to a value, for a string or number beside its text, and for an empty list or map. */
-const BYTES = { reference: 8, scalar: 24, list: 64, map: 192, mapEntry: 64 };
+const BYTES = { reference: 8, scalar: 24, exactNumber: 96, list: 64, map: 192, mapEntry: 64 };
 
 export class OverBudget extends OverLimit {}
 
@@ -129,5 +130,7 @@ function ownSizeOf(value: Value): number {
   if (typeof value !== 'object') return BYTES.scalar;
   if (isList(value)) return BYTES.list + BYTES.reference * value.length;
   if (isMap(value)) return BYTES.map + BYTES.mapEntry * value.size;
+  if (value instanceof ExactNumber) return BYTES.exactNumber + value.text.length;
+  if (value instanceof BrokenString) return BYTES.scalar;
   return BYTES.scalar + (textOf(value)?.length ?? 0);
 }

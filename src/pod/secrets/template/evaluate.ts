@@ -1,6 +1,6 @@
 import { Budget } from './budget.ts';
 import { print } from './format.ts';
-import { checkLength, functions, loop } from './functions.ts';
+import { checkLength, functions, loop, roundingFunctions } from './functions.ts';
 import type { GapTracker, Lacking } from './gaps.ts';
 import type { Block, Command, Node, Operand, Pipe } from './parse.ts';
 import {
@@ -29,6 +29,14 @@ type Held = {
   readonly lacking?: Lacking | undefined;
 };
 
+/** How a template imitates the tool that it was written for. */
+export interface Imitation {
+  /** What to print for a null or a missing field, which is otherwise an error. */
+  readonly noValue?: string | undefined;
+  /** Whether `parseJSON` rounds numbers and arithmetic overflows, as in Go. An app may rely on those bytes. */
+  readonly roundsNumbers?: boolean | undefined;
+}
+
 /** These functions accept a missing field, so that a template can test for it. `and` and `or` accept one too. */
 const ACCEPTS_MISSING = new Set(['not', 'eq', 'ne', 'sprig_default', 'get']);
 /**
@@ -50,16 +58,15 @@ const UNKNOWN: Value = new Map();
 
 /**
  * Evaluates a parsed template. The result is a byte string, with one character for each byte.
- * @param noValue what to print for a null or a missing field, which is otherwise an error
  * @throws TemplateProblem, and whatever `callExternal` throws
  */
 export function evaluateTemplate(
   nodes: readonly Node[],
   callExternal: CallExternal,
-  noValue?: string,
+  imitation: Imitation,
   gaps?: GapTracker,
 ): string {
-  const evaluation = new Evaluation(callExternal, noValue, gaps);
+  const evaluation = new Evaluation(callExternal, imitation, gaps);
   evaluation.run(nodes, TOP_LEVEL_DOT);
   return evaluation.output;
 }
@@ -73,14 +80,20 @@ class Evaluation {
   });
   readonly #noValue: string | undefined;
   readonly #gaps: GapTracker | undefined;
+  readonly #functions: typeof functions;
   #bytesInVariables = 0;
   /** The size of the pipelines' results that a call or a block is still going to use. */
   #bytesInResults = 0;
 
-  constructor(callExternal: CallExternal, noValue: string | undefined, gaps?: GapTracker) {
+  constructor(
+    callExternal: CallExternal,
+    { noValue, roundsNumbers }: Imitation,
+    gaps?: GapTracker,
+  ) {
     this.#callExternal = callExternal;
     this.#noValue = noValue;
     this.#gaps = gaps;
+    this.#functions = roundsNumbers ? roundingFunctions : functions;
     this.#variables.declare('$', { value: TOP_LEVEL_DOT, size: 0 });
   }
 
@@ -211,7 +224,7 @@ class Evaluation {
     if (piped !== undefined)
       values.push(ACCEPTS_MISSING.has(name) ? piped : requireField(piped, offset));
     if (values.some(isUnknown)) return UNKNOWN;
-    const call = functions.get(name) ?? ((...args) => this.#callExternal(name, args));
+    const call = this.#functions.get(name) ?? ((...args) => this.#callExternal(name, args));
     const result = inCall(name, offset, () => {
       // Both the arguments and the result are checked, so that no call can use much memory.
       checkLength(values);

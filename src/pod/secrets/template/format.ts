@@ -2,15 +2,19 @@
  * Formats template values as Go does. As in Go, strings hold bytes: each character of a "byte string" is one byte of
  * UTF-8.
  */
+import { ExactNumber } from './exact-number.ts';
 import {
-  fromByteString,
+  charactersOf,
+  decodeText,
   isList,
   isMap,
   isTruthy,
   kindOf,
   requireLength,
+  requireText,
   TemplateProblem,
   textOf,
+  textOrDigitsOf,
   toByteString,
   type Value,
 } from './values.ts';
@@ -41,7 +45,7 @@ function written(format: (write: Write) => void): string {
 
 /** Formats a value as Go's `%v` does. */
 export function print(value: Value): string {
-  return textOf(value) ?? written((write) => writeValue(value, write));
+  return textOrDigitsOf(value) ?? written((write) => writeValue(value, write));
 }
 
 function writeValue(value: Value, write: Write): void {
@@ -55,7 +59,7 @@ function writeValue(value: Value, write: Write): void {
     }
     write(']');
   } else if (typeof value === 'number') write(printFloat(value));
-  else write(textOf(value) ?? (typeof value === 'object' ? '<nil>' : String(value)));
+  else write(textOrDigitsOf(value) ?? (typeof value === 'object' ? '<nil>' : String(value)));
 }
 
 /**
@@ -89,8 +93,7 @@ export function println(values: readonly Value[]): string {
 }
 
 const MAX_WIDTH = 1000;
-const SUPPORTED_VERBS =
-  '%v for any value, %s %q %x for strings, %d for whole numbers, %t for true or false';
+const VERBS = ['v', 's', 'q', 'x', 'd', '.0f', 't'];
 
 /** Implements the verbs of Go's Printf that secret files need. It throws where Go would print `%!d(string=a)`. */
 export function printf(format: Value = null, ...values: readonly Value[]): string {
@@ -102,16 +105,19 @@ export function printf(format: Value = null, ...values: readonly Value[]): strin
     if (value === undefined) throw new TemplateProblem(`has no value ${next} to print`);
     const [left, zero, width, precision = '', verb]: (string | undefined)[] = parts;
     const printed = printAs(`${precision}${verb}`, value);
-    if (printed === undefined || Number(width) > MAX_WIDTH) {
+    if (printed === undefined) {
+      const advice = adviceForPrinting(value);
       throw new TemplateProblem(
-        `cannot print value ${next}, ${kindOf(value)}, like this: write ${SUPPORTED_VERBS}`,
+        `cannot print value ${next}, ${kindOf(value)}, like this: ${advice}`,
       );
     }
+    if (Number(width) > MAX_WIDTH)
+      throw new TemplateProblem(`cannot print value ${next} wider than ${MAX_WIDTH} characters`);
     length += printed.length;
     requireLength(length);
     // A character has at most four bytes, so the rest of a longer text can't change the padding.
-    const start = fromByteString(printed.slice(0, 4 * Number(width)));
-    const padding = Math.max(0, Number(width) - Array.from(start).length);
+    const start = charactersOf(printed.slice(0, 4 * Number(width)));
+    const padding = Math.max(0, Number(width) - start.length);
     if (left) return printed + ' '.repeat(padding);
     const sign = zero && verb === 'd' && printed.startsWith('-') ? '-' : '';
     return sign + (zero || ' ').repeat(padding) + printed.slice(sign.length);
@@ -120,25 +126,43 @@ export function printf(format: Value = null, ...values: readonly Value[]): strin
   return text;
 }
 
+/** Names only the verbs that suit the value, so never the one that has just failed. */
+function adviceForPrinting(value: Value): string {
+  // Every verb but %q accepts any bytes, so an empty string stands for all strings.
+  const sample = typeof value === 'string' ? '' : value;
+  const verbs = VERBS.filter((verb) => printAs(verb, sample) !== undefined);
+  if (verbs.length === 0) return 'give it a default with or';
+  return `write ${verbs.map((verb) => `%${verb}`).join(' or ')}`;
+}
+
 /** Formats one value with one verb. The result is undefined if the verb is unsupported or does not suit the value. */
 function printAs(verb: string, value: Value): string | undefined {
-  const text = textOf(value);
   if (verb === 'v') return value === null ? undefined : print(value);
   if (verb === 't') return typeof value === 'boolean' ? print(value) : undefined;
+  if (value instanceof ExactNumber) return printExactAs(verb, value);
   if (verb === 'd') {
     const mayBeInteger = typeof value !== 'string' && typeof value !== 'number';
     return mayBeInteger && /^-?\d+$/.test(print(value)) ? print(value) : undefined;
   }
-  // Templates use `%.0f` because parseJSON returns floats, and a million would otherwise print as 1e+06.
+  // Vault Agent's templates use `%.0f` because its parseJSON returns floats, and a million would print as 1e+06.
   if (verb === '.0f') return typeof value === 'number' ? roundToEven(value) : undefined;
+  const text = textOf(value);
   if (verb === 's' || text === undefined) return text;
   if (verb === 'q') return quote(text);
   if (verb === 'x') return Buffer.from(text, 'latin1').toString('hex');
   const length = /^\.(\d+)s$/.exec(verb)?.[1];
-  return length && toByteString(Array.from(fromByteString(text)).slice(0, Number(length)).join(''));
+  return length && charactersOf(text).slice(0, Number(length)).join('');
 }
 
-function roundToEven(value: number): string {
+function printExactAs(verb: string, value: ExactNumber): string | undefined {
+  if (verb === 'd') return value.toInteger()?.toString();
+  if (verb === '.0f') return value.roundToEven()?.toString();
+  if (verb === 'q') return quote(value.text);
+  return verb === 's' ? value.text : undefined;
+}
+
+function roundToEven(value: number): string | undefined {
+  if (!Number.isFinite(value)) return undefined;
   const rounded = Math.round(value);
   const isTie = Math.abs(value % 1) === 0.5;
   return BigInt(isTie && rounded % 2 !== 0 ? rounded - 1 : rounded).toString();
@@ -168,14 +192,11 @@ export function unicodeEscape(character: string): string {
 
 /** Quotes a string as a Go literal, as `%q` does. */
 export function quote(text: string): string {
-  const escaped = fromByteString(text).replace(
-    /["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu,
-    (character) => {
-      if (ESCAPE_BY_CHARACTER.has(character)) return `\\${ESCAPE_BY_CHARACTER.get(character)}`;
-      const code = character.charCodeAt(0);
-      return code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : unicodeEscape(character);
-    },
-  );
+  const escaped = decodeText(text).replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
+    if (ESCAPE_BY_CHARACTER.has(character)) return `\\${ESCAPE_BY_CHARACTER.get(character)}`;
+    const code = character.charCodeAt(0);
+    return code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : unicodeEscape(character);
+  });
   return `"${toByteString(escaped)}"`;
 }
 
@@ -196,6 +217,11 @@ export function unquote(quoted: string, offset: number): string {
     if (byte !== undefined) return String.fromCharCode(Number.parseInt(byte, 16));
     if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
     const code = Number.parseInt(short ?? long ?? 'none', 16);
+    if (code >= 0xd800 && code <= 0xdfff)
+      throw new TemplateProblem(
+        'this is half of a surrogate pair: write the character itself',
+        offset,
+      );
     if (code <= 0x10ffff) return toByteString(String.fromCodePoint(code));
     throw new TemplateProblem(
       `write \\\\ for a backslash in a string, or put the string into \`…\``,
@@ -223,12 +249,14 @@ function writeJson(value: Value, lineBreak: string, write: Write): void {
     if (isTruthy(value)) write(lineBreak);
     write(isMap(value) ? '}' : ']');
   } else if (typeof value === 'string') write(jsonText(value));
-  else write(textOf(value) ?? (typeof value === 'object' ? 'null' : String(value)));
+  else write(textOrDigitsOf(value) ?? (typeof value === 'object' ? 'null' : String(value)));
 }
 
 function jsonText(bytes: string): string {
-  return toByteString(
-    JSON.stringify(fromByteString(bytes)).replace(/[\u2028\u2029]/g, unicodeEscape),
+  requireText(bytes);
+  // JSON escapes only ASCII, so the bytes need no decoding. Go also escapes U+2028 and U+2029.
+  return JSON.stringify(bytes).replace(/\xe2\x80[\xa8\xa9]/g, (separator) =>
+    unicodeEscape(decodeText(separator)),
   );
 }
 
@@ -267,7 +295,7 @@ const YAML_SYNTAX = /^(?:[ #,[\]{}&*!|>'"%@`]|[?-](?: |$)|---|\.\.\.)|: | #|[: ]
 
 /** @param lineBreak the newline and indentation for a block scalar; undefined for a key, which cannot be a block */
 function yamlText(bytes: string, lineBreak?: string): string {
-  const needsEscapes = /[^\n -~\u00a0-\ud7ff]|[\u2028\u2029]/.test(fromByteString(bytes));
+  const needsEscapes = /[^\n -~\u00a0-\ud7ff]|[\u2028\u2029]/.test(decodeText(bytes));
   if (needsEscapes || YAML_NON_STRING.test(bytes)) return quote(bytes);
   if (!bytes.includes('\n')) {
     return YAML_SYNTAX.test(bytes) ? `'${bytes.replaceAll("'", "''")}'` : bytes;

@@ -4,21 +4,36 @@
  */
 
 import { hash } from 'node:crypto';
+import { ExactNumber, parseExactly } from './exact-number.ts';
 import { print, printAll, printf, println, quote, toGoJson, toJson, toYaml } from './format.ts';
+import {
+  exactly,
+  in64Bits,
+  integerOf,
+  isEqual,
+  isLess,
+  isNumeric,
+  nonNegativeIntegerOf,
+  OPERATIONS,
+  type Operation,
+} from './numbers.ts';
 import { includes, splitAt } from './search.ts';
 import {
-  fromByteString,
+  charactersOf,
+  decodeJson,
+  decodeText,
   fromJson,
   isList,
   isMap,
   isTruthy,
   kindOf,
-  MAX_STRING_LENGTH,
   Missing,
   requireLength,
+  requireText,
   sortedMap,
   TemplateProblem,
   textOf,
+  textOrDigitsOf,
   toByteString,
   trim,
   type Value,
@@ -65,7 +80,9 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   toUnescapedJSONPretty: fixedArity((value) => toJson(value, '\n')),
   toYAML: fixedArity((value) => toYaml(value)),
   sha256Hex: stringFunction((text) => hash('sha256', Buffer.from(text, 'latin1'))),
-  parseJSON: stringFunction(parseJson),
+  parseJSON: stringFunction((text) =>
+    parseJson(text, parseExactly, (digits) => new ExactNumber(digits)),
+  ),
   parseBool: stringFunction(parseBool),
   parseInt: stringFunction((text) => integerOf(text || 0n)),
   base64Encode: stringFunction((text) => Buffer.from(text, 'latin1').toString('base64')),
@@ -84,14 +101,12 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   split: stringFunction((separator, text) => split(separator, trim(WHITESPACE, text))),
   join: fixedArity((separator, list) => join(stringsOf(list), stringOf(separator))),
   indent: fixedArity((spaces, text) => indent(nonNegativeIntegerOf(spaces), stringOf(text))),
-  add: integerFunction((a, b) => a + b),
-  subtract: integerFunction((a, b) => a - b),
-  multiply: integerFunction((a, b) => a * b),
-  divide: integerFunction((a, b) => a / b),
-  modulo: integerFunction((a, b) => a % b),
+  ...arithmetic(exactly),
 };
 
-/** Vault Agent lacks these. `convert` needs them for the operators' templates, where all but the last two are Sprig's. */
+const parseJSONRounded = stringFunction((text) => parseJson(text, JSON.parse, Number));
+
+/** Vault Agent lacks these. `convert` needs them for the operators' templates, where all but the last three are Sprig's. */
 export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
   list: (...items) => items,
   dict(...items) {
@@ -108,7 +123,7 @@ export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
     join(['', ...stringOf(text).split('\n')], `\n${' '.repeat(nonNegativeIntegerOf(spaces))}`),
   ),
   splitList: stringFunction((separator, text) =>
-    separator === '' ? Array.from(fromByteString(text), toByteString) : splitAt(text, separator),
+    separator === '' ? charactersOf(text) : splitAt(text, separator),
   ),
   first: fixedArity((list) => {
     if (isList(list)) return list[0] ?? null;
@@ -123,12 +138,19 @@ export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
       throw new TemplateProblem(`adds at most ${MAX_PREFIXES_MIB} MiB to the keys`);
     return sortedMap([...mapOf(map)].map(([name, value]) => [stringOf(prefix) + name, value]));
   }),
+  parseJSONRounded,
 };
 
 /** The subset of the functions of Go's text/template and of consul-template that secret files need, and our own. */
 export const functions: ReadonlyMap<string, TemplateFunction> = new Map(
   Object.entries({ ...IMPLEMENTATIONS, ...OWN_FUNCTIONS }),
 );
+
+/** The functions for a template that was written for another tool, whose numbers are Go's float64 and int64. */
+export const roundingFunctions: typeof functions = new Map([
+  ...functions,
+  ...Object.entries({ parseJSON: parseJSONRounded, ...arithmetic(in64Bits) }),
+]);
 
 function mapOf(value: Value): ReadonlyMap<string, Value> {
   if (isMap(value)) return value;
@@ -154,19 +176,19 @@ function stringFunction(call: (...texts: string[]) => Value): TemplateFunction {
   return fixedArity((...values) => call(...values.map(stringOf)), call.length);
 }
 
-/** Wraps an arithmetic function. As in consul-template, the operands are reversed: `5 | subtract 2` is 3. */
-function integerFunction(compute: (a: bigint, b: bigint) => bigint): TemplateFunction {
-  return fixedArity((second, first) => {
-    try {
-      return BigInt.asIntN(64, compute(integerOf(first), integerOf(second)));
-    } catch (error) {
-      throw error instanceof RangeError ? new TemplateProblem('cannot divide by 0') : error;
-    }
+/** As in consul-template, the operands are reversed: `5 | subtract 2` is 3. */
+function arithmetic(
+  limited: (operation: Operation) => Operation,
+): Record<string, TemplateFunction> {
+  const entries = Object.entries(OPERATIONS).map(([name, operation]) => {
+    const compute = limited(operation);
+    return [name, fixedArity((second, first) => compute(integerOf(first), integerOf(second)))];
   });
+  return Object.fromEntries(entries);
 }
 
 function stringOf(value: Value): string {
-  const text = textOf(value);
+  const text = textOrDigitsOf(value);
   if (text !== undefined) return text;
   throw new TemplateProblem(`takes a string, not ${kindOf(value)}`);
 }
@@ -180,47 +202,14 @@ function itemsOf(value: Value): readonly Value[] | string {
   return isList(value) ? value : stringOf(value);
 }
 
-function integerOf(value: Value): bigint {
-  if (typeof value === 'bigint') return value;
-  const text = typeof value === 'number' ? '' : stringOf(value);
-  if (/^[+-]?\d{1,18}$/.test(text)) return BigInt(text.replace('+', ''));
-  throw new TemplateProblem('takes whole numbers');
-}
-
-function nonNegativeIntegerOf(value: Value): number {
-  const position = Number(integerOf(value));
-  if (position >= 0 && position <= MAX_STRING_LENGTH) return position;
-  throw new TemplateProblem('takes a non-negative number');
-}
-
-function isEqual(left: Value, right: Value): boolean {
-  const [a, b] = [comparable(left), comparable(right)];
-  if (a !== null && b !== null) requireSameKind(a, b);
-  return a === b;
-}
-
-function isLess(left: Value, right: Value): boolean {
-  const [a, b] = [comparable(left), comparable(right)];
-  if (a === null || b === null) throw new TemplateProblem('cannot order null');
-  requireSameKind(a, b);
-  return a < b;
-}
-
-/** A missing field is compared as null. */
-function comparable(value: Value): string | boolean | bigint | number | null {
-  if (isList(value) || isMap(value)) throw new TemplateProblem(`cannot compare ${kindOf(value)}`);
-  return typeof value === 'object' ? (textOf(value) ?? null) : value;
-}
-
-function requireSameKind(a: Value, b: Value): void {
-  if (typeof a === typeof b) return;
-  const advice = 'write "5432", not 5432, because numbers in a secret are strings here';
-  throw new TemplateProblem(`cannot compare ${kindOf(a)} with ${kindOf(b)}: ${advice}`);
-}
-
 function isIn(collection: Value, part: Value): boolean {
   if (!isList(collection)) return includes(stringOf(collection), stringOf(part));
-  return collection.includes(part);
+  if (!isNumeric(part)) return collection.includes(part);
+  // As in Vault Agent, 1 doesn't match 1.0. A number from `parseJSON` is of neither type, so it matches both.
+  return collection.some((item) => {
+    const isParsed = item instanceof ExactNumber || part instanceof ExactNumber;
+    return isParsed ? isNumeric(item) && isEqual(item, part) : item === part;
+  });
 }
 
 function itemOf(collection: Value, key: Value): Value {
@@ -272,10 +261,15 @@ function escapeUrl(text: string): string {
   });
 }
 
-function parseJson(text: string): Value {
+function parseJson(
+  bytes: string,
+  parse: (json: string) => unknown,
+  numberOf: (digits: string) => Value,
+): Value {
   try {
-    return fromJson(JSON.parse(fromByteString(text) || '{}'), Number);
+    return fromJson(parse(decodeJson(bytes) || '{}'), numberOf, bytes);
   } catch (error) {
+    requireText(bytes);
     // JSON.parse quotes the input in its errors, and the input may be a secret.
     throw error instanceof TemplateProblem ? error : new TemplateProblem('was given invalid JSON');
   }
@@ -297,7 +291,7 @@ function decodeBase64(text: string): string {
 
 /** Changes case one character at a time, as Go does. `ß` therefore has no uppercase form, and `İ` becomes `i`. */
 function mapCharacters(text: string, change: (character: string) => string): string {
-  const changed = Array.from(fromByteString(text), (character) => {
+  const changed = Array.from(decodeText(text), (character) => {
     const converted = change(character).replace('i\u0307', 'i');
     return Array.from(converted).length === 1 ? converted : character;
   });

@@ -1,4 +1,5 @@
 import type { Fields as Json } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
 import { type Environment, MISDECODED } from '../../../shared/base/user-text.ts';
 import {
   inFolder,
@@ -9,17 +10,20 @@ import {
   type SecretRequest,
   slashOf,
 } from '../read/request.ts';
-import { evaluateTemplate, UNREAD_SECRET } from './evaluate.ts';
+import { evaluateTemplate, type Imitation, UNREAD_SECRET } from './evaluate.ts';
 import { type Gap, GapTracker } from './gaps.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
 import { includes } from './search.ts';
+import { sourceFieldOf } from './source-field.ts';
 import {
+  decodeText,
   fromByteString,
   fromJson,
   inCall,
   isList,
   isMap,
+  NotText,
   OverLimit,
   StrictMap,
   TemplateProblem,
@@ -40,15 +44,13 @@ export type ReadSecret = (request: SecretRequest, upcoming: Upcoming) => Promise
  */
 export type Upcoming = (accepts: (request: SecretRequest) => boolean) => SecretRequest[];
 
-export interface Template {
+export interface Template extends Imitation {
   readonly source: string;
   readonly nodes: readonly Node[];
   /** The requests that every rendering makes. Those inside `if` or `range` are discovered only during rendering. */
   readonly requests: readonly SecretRequest[];
   /** What `./` stands for in a path. */
   readonly folder?: string | undefined;
-  /** What to print for a null or a missing field, which is otherwise an error. */
-  readonly noValue?: string | undefined;
   /** Is called after a rendering, for each null or missing field that it has printed. */
   readonly onGap?: (gap: Gap) => void;
 }
@@ -68,7 +70,8 @@ export class TemplateError extends Error {
   readonly isOverLimit: boolean;
 
   constructor(source: string, problem: TemplateProblem, secrets: ReadSecrets = []) {
-    const { message, offset = 0, missingField } = problem;
+    const { offset = 0, missingField } = problem;
+    const message = problem instanceof NotText ? withField(problem, secrets) : problem.message;
     const before = source.slice(0, offset).split('\n');
     const column = Array.from(before.at(-1) ?? '').length + 1;
     const inLine = `column ${column}: ${message}`;
@@ -86,6 +89,15 @@ export class TemplateError extends Error {
 }
 
 type ReadSecrets = readonly (readonly [SecretRequest, SecretData])[];
+
+function withField(problem: NotText, secrets: ReadSecrets): string {
+  const field = sourceFieldOf(
+    problem.revealBytes(),
+    secrets.map(([, data]) => data.ownFields()),
+  );
+  const origin = field === undefined ? '' : `, from the field ${sanitize(field)}`;
+  return `${problem.message}${origin}: ${problem.remedy}`;
+}
 
 /** A ConfigMap cannot hold a larger template. */
 const MAX_SOURCE_LENGTH = 1024 * 1024;
@@ -117,11 +129,12 @@ export function parseTemplate(
  * @throws TemplateError, and whatever `read` throws
  */
 export async function renderTemplate(
-  { source, nodes, folder, noValue, onGap }: Template,
+  template: Template,
   read: ReadSecret,
   environment: Environment = {},
   warn?: (request: SecretRequest, message: string) => void,
 ): Promise<Buffer> {
+  const { source, nodes, folder, onGap } = template;
   const answers = new Map<string, StrictMap>();
   const secrets: [SecretRequest, SecretData][] = [];
   const evaluate = (onUnread: (request: SecretRequest) => Value, gaps?: GapTracker) => {
@@ -134,7 +147,7 @@ export async function renderTemplate(
       if (answers.size < MAX_SECRETS) return onUnread(request);
       throw new TemplateProblem(`is used for more than ${MAX_SECRETS} secrets`);
     };
-    return evaluateTemplate(nodes, callExternal, noValue, gaps);
+    return evaluateTemplate(nodes, callExternal, template, gaps);
   };
   const upcoming: Upcoming = (accepts) => {
     const found = new Map<string, SecretRequest>();
@@ -244,7 +257,7 @@ function readEnvironment(
 /** Converts the arguments of `secret` or `pkiCert` into a request to Vault. */
 export function requestOf(values: readonly Value[]): SecretRequest {
   const [target = '', ...pairs] = values.map((value) => {
-    if (typeof value === 'string') return fromByteString(value).trim();
+    if (typeof value === 'string') return decodeText(value).trim();
     throw new TemplateProblem('takes strings: "PATH", and "NAME=VALUE" for a write');
   });
   // The target may include a query, as in `secret/data/shop?version=3`.

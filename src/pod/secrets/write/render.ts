@@ -118,7 +118,7 @@ function environmentLine(name: string, text: string, isSelectedByOnly: boolean):
   if (/^[\w@%+:,./-]*$/.test(text)) return `${name}=${text}`;
   if (!/['\r\0]/.test(text)) return `${name}='${text}'`;
   if (!/["$`\\\r\0]/.test(text)) return `${name}="${text}"`;
-  const problem = 'has quotes or a carriage return that no .env file can hold';
+  const problem = 'has quotes, a carriage return or a NUL that no .env file can hold';
   throw fieldError(name, `${problem}: write a .json file`);
 }
 

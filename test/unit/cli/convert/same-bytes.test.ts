@@ -9,6 +9,7 @@ import { WriterWorld } from '../../../support/writer/writer-world.ts';
 const DB = { user: 'shop', password: 'a<b "c"', port: 5_432, tls: false, 'ca.crt': 'one\n\ntwo' };
 const DB_AS_TEXT = { ...DB, port: '5432', tls: 'false' };
 const MAIL = { user: 'mail', token: '', encoded: btoa('bytes'), nested: { host: 'smtp' } };
+const SETTINGS = { json: '{"id":12345678,"rate":1.10}' };
 const TYPED = { none: null, zero: 0, off: false, map: { b: [1, null], a: '<' }, list: ['a', 1] };
 
 async function secretOf(...objects: object[]) {
@@ -16,7 +17,12 @@ async function secretOf(...objects: object[]) {
   assert.equal(code, 0, printed);
   const { takeOver, from = [], ...entry } = valuesIn('shop.yaml').secrets.app;
   using world = new WriterWorld();
-  for (const [path, data] of Object.entries({ db: DB, mail: MAIL, typed: TYPED }))
+  for (const [path, data] of Object.entries({
+    db: DB,
+    mail: MAIL,
+    typed: TYPED,
+    settings: SETTINGS,
+  }))
     world.vault.kv.set(path, data as never);
   const pod = await world.start({ app: { ...entry, from: [from].flat() } });
   assert.equal(takeOver, 'if-equal');
@@ -70,6 +76,18 @@ for (const [what, spec, expected] of [
     'replaces the fetched keys with those of a template',
     { dataFrom: [extract('db')], ...templated({ a: '{{ .user | toString }}', b: 'yes', c: '' }) },
     { a: 'shop', b: 'yes', c: '' },
+  ],
+  [
+    'rounds the numbers of fromJson',
+    { dataFrom: [extract('settings')], ...templated({ a: '{{ (fromJson .json).id }}' }) },
+    { a: '1.2345678e+07' },
+  ],
+  [
+    'rounds the numbers in an extracted property',
+    {
+      dataFrom: [{ ...prefixed('settings', 'a_$1'), ...extract('settings', { property: 'json' }) }],
+    },
+    { a_id: '12345678', a_rate: '1.1' },
   ],
   [
     'merges them',

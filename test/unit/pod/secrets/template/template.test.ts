@@ -18,7 +18,7 @@ const answers = new Map<string, object>([
 for (const [construct, cases] of Object.entries(CASES)) {
   test(`${construct} is rendered as by Vault Agent`, async () => {
     for (const [source, expected] of cases) {
-      const template = parseTemplate(inData(source));
+      const template = { ...parseTemplate(inData(source)), roundsNumbers: true };
       const text = await renderTemplate(template, async ({ path }) => ({ ...answers.get(path) }));
       assert.equal(text.toString(), expected, source);
     }
@@ -97,7 +97,7 @@ const MISTAKES: Readonly<Record<string, string>> = {
   '{{with secret "kv/app"}}{{eq .Data.port 5432}}{{end}}':
     'line 1, column 27: eq cannot compare a string with a number: write "5432", not 5432, because numbers in a secret are strings here',
   '{{printf "%d" "a"}}':
-    'line 1, column 3: printf cannot print value 1, a string, like this: write %v for any value, %s %q %x for strings, %d for whole numbers, %t for true or false',
+    'line 1, column 3: printf cannot print value 1, a string, like this: write %v or %s or %q or %x',
   '{{printf "%s"}}': 'line 1, column 3: printf has no value 1 to print',
   '{{toUpper 1 2}}': 'line 1, column 3: toUpper takes 1 value, not 2',
   '{{range "a"}}{{end}}': 'line 1, column 9: range takes a map or a list, not a string',
