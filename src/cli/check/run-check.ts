@@ -9,6 +9,7 @@ import { type Input, namespaceOf } from '../common/inputs/inputs.ts';
 import { releaseOf } from '../common/inputs/operands.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
 import { hasAssumedNamespace, namespaceAssumption } from '../common/model/target.ts';
+import { withPossibleChanges } from './changed-values.ts';
 import { formatReport } from './format.ts';
 import { printable } from './model.ts';
 import { type ReportOptions, report } from './report.ts';
@@ -54,7 +55,7 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     )
       deps.complain(`Note: ${namespaceAssumption(command)}.\n`);
     const tried = command.vault ? await tryVault(workloads, command.show ?? [], deps) : undefined;
-    const checked = tried?.workloads ?? workloads;
+    const checked = tried?.workloads ?? workloads.map(withPossibleChanges);
     const skipped = [...inputs.skipped, ...unreadSubfolders(inputs, command)];
     const result = report({ ...inputs, skipped }, command, checked);
     const text = formatReport(result, command.output, command.recursive);

@@ -14,6 +14,7 @@ import { subPathsWithoutField } from '../common/lint/rules/lines.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import { type PlannedEntry, providing } from '../common/model/writer-entries.ts';
+import { actualChanges } from './changed-values.ts';
 import { expiringSecrets } from './expiring-secrets.ts';
 
 export interface Trial {
@@ -95,6 +96,7 @@ async function tryWorkload(
       return finding ? { ...finding, origin: locate.output(output.name, line) } : [];
     }),
     ...(await expiringSecrets(checked, renderer, outputs, untriedRequest)),
+    ...(await actualChanges(checked, (some) => renderer.render(guard, some))),
   ];
   if (outputs.every(({ error }) => error === undefined)) {
     const paths = outputs.flatMap((output) => output.files).map(({ path }) => path);

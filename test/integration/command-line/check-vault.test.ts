@@ -262,3 +262,27 @@ test("a subPath must name one of the secret's fields", async () => {
   });
   assert.deepEqual((await check([web])).match(/the subPath \w+/g), ['the subPath b']);
 });
+
+test('it notes the templates whose value may differ from 2.0.0, and with --vault those that do', async () => {
+  await secrets.put('apps/shop/app', { json: '{"id":12345678,"n":3}', text: 'YQ==', raw: '/u0=' });
+  const withApp = (body: string) => `{{ with (secret "./app").Data.data }}${body}{{ end }}`;
+  const id = withApp('{{ (parseJSON .json).id }}');
+  const env = [
+    `ID = ${id}`,
+    `SMALL = ${withApp('{{ (parseJSON .json).n }}')}`,
+    `TEXT = ${withApp('{{ .text | base64Decode | toJSON }}')}`,
+  ].join('\n');
+  const items = [webWith({ env }), ...writerWith({ keys: { id } })];
+  const noted = (printed: string) =>
+    Array.from(printed.matchAll(/note: the template for (\S+ \w+)/g), ([, start]) => start);
+
+  const guessed = await check(items, '--strict');
+  assert.deepEqual(noted(guessed), ['ID may', 'SMALL may', 'TEXT fails', 'db/id may']);
+  const tried = await check(items, '--strict --vault --show ID');
+  assert.deepEqual(noted(tried), ['ID gives', 'db/id gives']);
+  assert.match(guessed, /^0 /);
+  assert.match(tried, /^0 12345678\|/);
+
+  const binary = webWith({ env: `RAW = ${withApp('{{ .raw | base64Decode | toJSON }}')}` });
+  assert.match(await check([binary]), /^1 .*for RAW, .*UTF-8 text, from the field raw/s);
+});
