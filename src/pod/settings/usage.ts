@@ -28,7 +28,7 @@ General settings (defaults in parentheses; "NAME:" means that a setting applies 
   KEEP_RENEWING        true: run as a native sidecar that renews the token, and revokes it on exit (false)
   REVOKE_ON_EXIT       false: don't revoke a sidecar's token, or an unused token, on exit (true)
   LIVENESS_PERIOD      the period of a sidecar's liveness probe; a restart by that probe revokes nothing (none)
-  STARTUP_GRACE_PERIOD the startup probe's own grace period; a sidecar that outlives it revokes its token (none)
+  STARTUP_GRACE_PERIOD  the startup probe's own grace period; a sidecar that outlives it revokes its token (none)
   STATE_PATH           private directory that keeps the token and leases across restarts of a sidecar;
                        without KEEP_RENEWING, they are left there for a sidecar that follows (none)
   POD_UID              STATE_PATH: the pod's UID; another pod's state is discarded (from the kubelet's mounts)
