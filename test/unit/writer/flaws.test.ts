@@ -122,6 +122,24 @@ test('a field that a template expects to be missing may go', async () => {
   assert.deepEqual([world.valuesOf('app'), await pod.problems()], [{ url: 'C' }, []]);
 });
 
+for (const [convert, text] of [
+  [ofVso, '{{ .Secrets.password | b64dec | toJson }}'],
+  [ofEso, '{{ .password | b64dec | toJson }}'],
+] as const) {
+  test(`${text} keeps its value when the bytes are no longer text, and names the key`, async () => {
+    using world = new WriterWorld();
+    world.api.edit('shop/app', 'operator', { values: { url: '"hunter\\u003c2"' } });
+    const pod = await started(world, await convert(text), { password: btoa('hunter<2') });
+    assert.ok(await pod.isReady());
+    await change(world, { password: btoa('hunter\xff') });
+    assert.deepEqual(world.valuesOf('app'), { url: '"hunter\\u003c2"' });
+    assert.partialDeepStrictEqual(await reportedBy(pod), [
+      { reason: 'entry-unusable', entry: { cause: 'template-failed', dataKey: 'url' } },
+    ]);
+    assert.doesNotMatch(pod.log, /hunter/);
+  });
+}
+
 const typed = (type: string, constants = {}) => ({
   type: `kubernetes.io/${type}`,
   from: ['secret/db'],
