@@ -16,6 +16,7 @@ spec:
     # include pieces/workload-kinds.yaml
   matchConditions:
     # include pieces/workload-conditions.yaml
+    # include pieces/concerns-vault.yaml
   # The components of kustomize set these in every validating policy.
   # keep agentAnnotations fromVault
   variables:

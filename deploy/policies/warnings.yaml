@@ -18,17 +18,10 @@ spec:
   matchConditions:
     - name: watched
       expression: 'true'
-    # Warnings about an object that has an owner would only reach its controller. A pod that has nothing to do with
-    # Vault is left out too, because the checks below take several milliseconds.
+    # Warnings about an object that has an owner would only reach its controller.
     - name: applied-by-a-user
-      expression: |-
-        !has(object.metadata.ownerReferences) && (request.kind.kind != 'Pod' ||
-          object.metadata.?annotations.orValue({}).exists(key, key.matches('(?i)vault|b[ost]{2,5}p')) ||
-          object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
-          dyn(object).spec.?initContainers[?0].?name.orValue('') == 'kubernetes-vault' ||
-          dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')) ||
-          # include pieces/names-from-vault.cel
-        )
+      expression: '!has(object.metadata.ownerReferences)'
+    # include pieces/concerns-vault.yaml
   # `kubernetes-vault inject` reads these variables by name.
   # keep errors warnings remarks
   variables:

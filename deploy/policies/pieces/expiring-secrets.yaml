@@ -13,14 +13,18 @@
 # The user name of a static role never changes. A request's name is ANNOTATION/NAME, such as secrets/db.json or as-secret/db/.
 - name: expiringRequests
   expression: |-
-    ['env', 'secrets', 'as-secret'].filter(key, key in variables.ourAnnotations &&
-      ['creds/', 'cred/', '/sts/', '/issue/'].exists(word, variables.ourAnnotations[key].contains(word))).map(key,
-      ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
-        .filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
-          line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
-            .map(found, found.findAll(r'[\w.$].*', 1)[0])
-            .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
-            .map(path, {'path': string(path), 'line': string(line), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0]})).flatten()).flatten()
+    ['env', 'secrets', 'as-secret'].filter(key, variables.ourAnnotations[?key].orValue('').matches('/(creds|static-creds?|sts|issue)/')).map(key,
+      variables.lines[key].filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
+        line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
+          .map(found, found.findAll(r'[\w.$].*', 1)[0])
+          .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+          .map(path, {'path': string(path), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0],
+            'whyNoRollout': path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
+              : !variables.rollouts ? 'rollouts are disabled in this cluster'
+              : variables.healing ? ''
+              : dyn(object).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
+              : line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
+              : ''})).flatten()).flatten()
 - name: longRunningContainers
   expression: |-
     variables.containers.filter(c, variables.pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
@@ -52,12 +56,7 @@
     variables.expiringRequests.map(one, variables.fixedUses.filter(use, use.name == one.name ||
       (use.name.endsWith('/') && one.name.startsWith(use.name)) || (one.name.endsWith('/') && use.name.startsWith(one.name)))
       .map(use, {'id': use.form + ' ' + one.path, 'path': string(one.path), 'container': string(use.container), 'form': string(use.form),
-        'whyNoRollout': one.path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
-          : !variables.rollouts ? 'rollouts are disabled in this cluster'
-          : variables.healing ? ''
-          : dyn(object).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
-          : one.line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
-          : ''})).flatten()
+        'whyNoRollout': string(one.whyNoRollout)})).flatten()
 - name: ignoresExpiry
   expression: variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
 # The containers that are restarted, or whose author accepts the expiry. An invalid vault-on-change is an error of its own.
@@ -65,10 +64,12 @@
   expression: |-
     variables.ignoresExpiry || !(variables.ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
       ? variables.longRunningContainers : variables.apps.filter(c, variables.restartsOnChange).map(c, c.name)
-# A rollout counts only where it replaces the secret in time.
+# A rollout counts only where it replaces the secret in time. The first lines spare most workloads the search of their mounts.
 - name: unreplacedSecrets
   expression: |-
-    variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
+    size(variables.expiringRequests) == 0 || (variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
+      : variables.longRunningContainers.all(name, name in variables.coveredContainers)) ? []
+    : variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
 # A rollout needs the controllers to keep the lease alive.
 - name: advisesRollout
   expression: |-

@@ -45,9 +45,8 @@
 # That is our error only where we stand in for the Injector.
 - name: misplacedInjectorRequests
   expression: |-
-    size(variables.misplacedAnnotations) > 0 && variables.misplacesInjectorRequest && variables.agentAnnotations &&
-    dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
-      ? variables.misplacedAnnotations : []
+    dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled' &&
+    variables.agentAnnotations && variables.misplacesInjectorRequest ? variables.misplacedAnnotations : []
 # A setting: the controllers' namespace, which the mutating policies skip like kube-system.
 - name: controllersNamespace
   expression: "'kubernetes-vault'"
@@ -60,7 +59,7 @@
 # A variable of vault-env that no container gets. One that reads its name from a file is the app's own copy of our entry.
 - name: overriddenVariables
   expression: |-
-    variables.envNames.filter(name, variables.asksUs && size(variables.apps) > 0 && variables.apps.all(c, name in c.env &&
+    !variables.asksUs || size(variables.apps) == 0 ? [] : variables.envNames.filter(name, variables.apps.all(c, name in c.env &&
       !c.spec.env.exists(entry, entry.?valueFrom.?fileKeyRef.?key.orValue('') == name)))
       .map(name, 'every container that would get ' + name + ' sets it in its own env, which overrides the secret' +
         (variables.apps.exists(c, c.spec.env.exists(entry, entry.?name.orValue('') == name && entry.?value.orValue('').contains('$(' + name + ')')))

@@ -40,6 +40,18 @@ spec:
     - name: not-put-back
       expression: |-
         request.operation != 'CREATE' || !dyn(object).metadata.?managedFields.orValue([]).exists(entry, entry.?subresource.orValue('') == 'status')
+    # Most objects have nothing to do with Vault, and the checks would take several milliseconds for each.
+    - name: concerns-vault
+      expression: |-
+        [dyn(object).spec.?jobTemplate.orValue(dyn(object))].exists(outer, [request.kind.kind == 'Pod' ? outer : outer.spec.template].exists(pod,
+          [dyn(object), outer, pod].exists(one, one.?metadata.?annotations.orValue({}).exists(key, key.matches('(?i)vault|b[ost]{2,5}p'))) ||
+          pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
+          pod.spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')) ||
+          [pod.spec.?initContainers.orValue([]), pod.spec.containers].exists(containers, containers.exists(c, c.name == 'kubernetes-vault' ||
+            c.?env.orValue([]).exists(e, has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('').startsWith('from-vault.')) ||
+            c.?envFrom.orValue([]).exists(e, e.?secretRef.?name.orValue('').startsWith('from-vault.')))) ||
+          pod.spec.?volumes.orValue([]).exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
+            v.?projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.')))))
   # The components of kustomize set these in every validating policy.
   # keep agentAnnotations fromVault
   variables:
@@ -706,9 +718,8 @@ spec:
     # That is our error only where we stand in for the Injector.
     - name: misplacedInjectorRequests
       expression: |-
-        size(variables.misplacedAnnotations) > 0 && variables.misplacesInjectorRequest && variables.agentAnnotations &&
-        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
-          ? variables.misplacedAnnotations : []
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled' &&
+        variables.agentAnnotations && variables.misplacesInjectorRequest ? variables.misplacedAnnotations : []
     # A setting: the controllers' namespace, which the mutating policies skip like kube-system.
     - name: controllersNamespace
       expression: "'kubernetes-vault'"
@@ -721,7 +732,7 @@ spec:
     # A variable of vault-env that no container gets. One that reads its name from a file is the app's own copy of our entry.
     - name: overriddenVariables
       expression: |-
-        variables.envNames.filter(name, variables.asksUs && size(variables.apps) > 0 && variables.apps.all(c, name in c.env &&
+        !variables.asksUs || size(variables.apps) == 0 ? [] : variables.envNames.filter(name, variables.apps.all(c, name in c.env &&
           !c.spec.env.exists(entry, entry.?valueFrom.?fileKeyRef.?key.orValue('') == name)))
           .map(name, 'every container that would get ' + name + ' sets it in its own env, which overrides the secret' +
             (variables.apps.exists(c, c.spec.env.exists(entry, entry.?name.orValue('') == name && entry.?value.orValue('').contains('$(' + name + ')')))
@@ -750,14 +761,18 @@ spec:
     # The user name of a static role never changes. A request's name is ANNOTATION/NAME, such as secrets/db.json or as-secret/db/.
     - name: expiringRequests
       expression: |-
-        ['env', 'secrets', 'as-secret'].filter(key, key in variables.ourAnnotations &&
-          ['creds/', 'cred/', '/sts/', '/issue/'].exists(word, variables.ourAnnotations[key].contains(word))).map(key,
-          ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
-            .filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
-              line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
-                .map(found, found.findAll(r'[\w.$].*', 1)[0])
-                .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
-                .map(path, {'path': string(path), 'line': string(line), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0]})).flatten()).flatten()
+        ['env', 'secrets', 'as-secret'].filter(key, variables.ourAnnotations[?key].orValue('').matches('/(creds|static-creds?|sts|issue)/')).map(key,
+          variables.lines[key].filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
+            line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
+              .map(found, found.findAll(r'[\w.$].*', 1)[0])
+              .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+              .map(path, {'path': string(path), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0],
+                'whyNoRollout': path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
+                  : !variables.rollouts ? 'rollouts are disabled in this cluster'
+                  : variables.healing ? ''
+                  : dyn(object).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
+                  : line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
+                  : ''})).flatten()).flatten()
     - name: longRunningContainers
       expression: |-
         variables.containers.filter(c, variables.pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
@@ -789,12 +804,7 @@ spec:
         variables.expiringRequests.map(one, variables.fixedUses.filter(use, use.name == one.name ||
           (use.name.endsWith('/') && one.name.startsWith(use.name)) || (one.name.endsWith('/') && use.name.startsWith(one.name)))
           .map(use, {'id': use.form + ' ' + one.path, 'path': string(one.path), 'container': string(use.container), 'form': string(use.form),
-            'whyNoRollout': one.path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
-              : !variables.rollouts ? 'rollouts are disabled in this cluster'
-              : variables.healing ? ''
-              : dyn(object).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
-              : one.line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
-              : ''})).flatten()
+            'whyNoRollout': string(one.whyNoRollout)})).flatten()
     - name: ignoresExpiry
       expression: variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
     # The containers that are restarted, or whose author accepts the expiry. An invalid vault-on-change is an error of its own.
@@ -802,10 +812,12 @@ spec:
       expression: |-
         variables.ignoresExpiry || !(variables.ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
           ? variables.longRunningContainers : variables.apps.filter(c, variables.restartsOnChange).map(c, c.name)
-    # A rollout counts only where it replaces the secret in time.
+    # A rollout counts only where it replaces the secret in time. The first lines spare most workloads the search of their mounts.
     - name: unreplacedSecrets
       expression: |-
-        variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
+        size(variables.expiringRequests) == 0 || (variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
+          : variables.longRunningContainers.all(name, name in variables.coveredContainers)) ? []
+        : variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
     # A rollout needs the controllers to keep the lease alive.
     - name: advisesRollout
       expression: |-
@@ -1303,9 +1315,8 @@ spec:
             : string(outer[?'vault.hashicorp.com/agent-inject'].orValue('')).matches('^(?i)(1|t|true)$'))
     - name: old_misplacedInjectorRequests
       expression: |-
-        size(variables.old_misplacedAnnotations) > 0 && variables.old_misplacesInjectorRequest && variables.agentAnnotations &&
-        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
-          ? variables.old_misplacedAnnotations : []
+        dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled' &&
+        variables.agentAnnotations && variables.old_misplacesInjectorRequest ? variables.old_misplacedAnnotations : []
     - name: old_requestInSkippedNamespace
       expression: |-
         has(request.operation) && request.namespace in ['kube-system', variables.controllersNamespace] && variables.old_asksUs
@@ -1313,7 +1324,7 @@ spec:
           : []
     - name: old_overriddenVariables
       expression: |-
-        variables.old_envNames.filter(name, variables.old_asksUs && size(variables.old_apps) > 0 && variables.old_apps.all(c, name in c.env &&
+        !variables.old_asksUs || size(variables.old_apps) == 0 ? [] : variables.old_envNames.filter(name, variables.old_apps.all(c, name in c.env &&
           !c.spec.env.exists(entry, entry.?valueFrom.?fileKeyRef.?key.orValue('') == name)))
           .map(name, 'every container that would get ' + name + ' sets it in its own env, which overrides the secret' +
             (variables.old_apps.exists(c, c.spec.env.exists(entry, entry.?name.orValue('') == name && entry.?value.orValue('').contains('$(' + name + ')')))
@@ -1326,14 +1337,18 @@ spec:
           .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
     - name: old_expiringRequests
       expression: |-
-        ['env', 'secrets', 'as-secret'].filter(key, key in variables.old_ourAnnotations &&
-          ['creds/', 'cred/', '/sts/', '/issue/'].exists(word, variables.old_ourAnnotations[key].contains(word))).map(key,
-          ('\n' + variables.old_ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
-            .filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
-              line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
-                .map(found, found.findAll(r'[\w.$].*', 1)[0])
-                .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
-                .map(path, {'path': string(path), 'line': string(line), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0]})).flatten()).flatten()
+        ['env', 'secrets', 'as-secret'].filter(key, variables.old_ourAnnotations[?key].orValue('').matches('/(creds|static-creds?|sts|issue)/')).map(key,
+          variables.old_lines[key].filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
+            line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
+              .map(found, found.findAll(r'[\w.$].*', 1)[0])
+              .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+              .map(path, {'path': string(path), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0],
+                'whyNoRollout': path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
+                  : !variables.rollouts ? 'rollouts are disabled in this cluster'
+                  : variables.healing ? ''
+                  : dyn(oldObject).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
+                  : line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
+                  : ''})).flatten()).flatten()
     - name: old_longRunningContainers
       expression: |-
         variables.old_containers.filter(c, variables.old_pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
@@ -1362,12 +1377,7 @@ spec:
         variables.old_expiringRequests.map(one, variables.old_fixedUses.filter(use, use.name == one.name ||
           (use.name.endsWith('/') && one.name.startsWith(use.name)) || (one.name.endsWith('/') && use.name.startsWith(one.name)))
           .map(use, {'id': use.form + ' ' + one.path, 'path': string(one.path), 'container': string(use.container), 'form': string(use.form),
-            'whyNoRollout': one.path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
-              : !variables.rollouts ? 'rollouts are disabled in this cluster'
-              : variables.healing ? ''
-              : dyn(oldObject).spec.?updateStrategy.?type.orValue('') == 'OnDelete' ? 'the strategy OnDelete prevents rollouts'
-              : one.line.matches(r'[\s"]ttl="?(\d{1,3}s?|([1-4]?\d|5[0-8])m)("|\s|$)') ? 'a ttl of less than an hour is too short for rollouts'
-              : ''})).flatten()
+            'whyNoRollout': string(one.whyNoRollout)})).flatten()
     - name: old_ignoresExpiry
       expression: variables.old_ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
     - name: old_coveredContainers
@@ -1376,7 +1386,9 @@ spec:
           ? variables.old_longRunningContainers : variables.old_apps.filter(c, variables.old_restartsOnChange).map(c, c.name)
     - name: old_unreplacedSecrets
       expression: |-
-        variables.old_expiringSecrets.filter(one, !(one.container in variables.old_coveredContainers) && (!variables.old_rollsOutOnChange || one.whyNoRollout != ''))
+        size(variables.old_expiringRequests) == 0 || (variables.old_rollsOutOnChange ? variables.old_expiringRequests.all(one, one.whyNoRollout == '')
+          : variables.old_longRunningContainers.all(name, name in variables.old_coveredContainers)) ? []
+        : variables.old_expiringSecrets.filter(one, !(one.container in variables.old_coveredContainers) && (!variables.old_rollsOutOnChange || one.whyNoRollout != ''))
     - name: old_errors
       expression: |-
         variables.old_misplacedRequests + variables.old_misspeltRequests + variables.old_requestWithoutLogin +
