@@ -268,15 +268,9 @@ export const IGNORED_ANNOTATIONS: readonly (readonly [KubeObject, string])[] = [
     { ...UNTOUCHED.plain, metadata: { name: 'web', namespace: 'shop', labels } },
     'no effect as a label',
   ],
-  [
-    setting({ value: 'changeme' }),
-    'app sets DB_PASSWORD in its own env, which overrides the secret: remove',
-  ],
-  [setting({ value: '' }), 'app sets DB_PASSWORD in its own env'],
-  [
-    setting({ valueFrom: { secretKeyRef: { name: 'db', key: 'a' } } }),
-    'sets DB_PASSWORD in its own env',
-  ],
+  [setting({ value: 'changeme' }), 'in its own env, which overrides the secret: remove'],
+  [setting({ value: '' }), 'in its own env'],
+  [setting({ valueFrom: { secretKeyRef: { name: 'db', key: 'a' } } }), 'in its own env'],
   [setting({ value: '$(DB_PASSWORD)!' }), '$(DB_PASSWORD) is not expanded there'],
 ];
 

@@ -9,6 +9,8 @@ import { parseManifest } from '../../../../src/cli/common/manifests/manifests.ts
 import type { Fields } from '../../../../src/shared/base/json.ts';
 import { webWith, withTemplates } from '../../../support/check.ts';
 import { reportOn } from '../../../support/check-report.ts';
+import { APP } from '../../../support/inject/pods.ts';
+import { web } from '../../../support/inject/workload-errors.ts';
 
 type Input = string | Fields | readonly Fields[];
 type Case = readonly [what: string, input: Input, expected?: RegExp];
@@ -211,8 +213,11 @@ expectHeading('has warnings', [
     /inject --report/,
   ],
   [
-    'a variable that the container sets',
-    webWith({ env }, { env: [{ name: 'A', value: 'a' }] }),
+    'a variable that one of the containers sets',
+    web(
+      { env },
+      { containers: [APP, { ...APP, name: 'other', env: [{ name: 'A', value: 'a' }] }] },
+    ),
     /shadowed-variable/,
   ],
   ['a path outside the folder', webWith({ env: 'A = kv/db#a' }), /needs-grant/],

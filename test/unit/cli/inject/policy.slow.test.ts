@@ -114,7 +114,7 @@ test('secrets get a sidecar, unless the pod or the settings say otherwise', asyn
   for (const [pod, by, isSidecar] of [
     [SERVED.files, policy, true],
     [SERVED.once, policy, false],
-    [SERVED.files, never, false],
+    [SERVED.variables, never, false],
     [SERVED.renewedToken, never, true],
     [SERVED.restart, never, true],
     [SERVED.agent, never, true],
