@@ -8,7 +8,14 @@ import { SMALLEST_CONFIG } from '../../support/config/config-text.ts';
 import { externalSecret, ofVso, staticSecret, store } from '../../support/convert.ts';
 import { accessFilesIn } from '../../support/docs/examples.ts';
 import { TODAY } from '../../support/former/comparison.ts';
-import { APP, SERVED, UNTOUCHED, withApp, workload } from '../../support/inject/pods.ts';
+import {
+  APP,
+  podAskingFor,
+  SERVED,
+  UNTOUCHED,
+  withApp,
+  workload,
+} from '../../support/inject/pods.ts';
 import { REFERENCING } from '../../support/inject/references.ts';
 import { FROM_FILE, mounting, rolePod, TEMPLATES } from '../../support/inject/role-pods.ts';
 
@@ -63,6 +70,9 @@ const KYVERNO_POLICY = {
 };
 
 /** Each position is varied once in each of these groups, because each takes another way through `inject`. */
+const withLine = (env: string): KubeObject => podAskingFor({ env });
+const ESCAPED: Samples = { escapedForHelm: withLine('A = {{`{{ secret "./db" }}`}}') };
+
 export const MANIFESTS: readonly Samples[] = [
   { agentOff: inDeployment(agentOff) },
   { customResource: inCustomResource(agentOff), kyverno: KYVERNO_POLICY },
@@ -70,6 +80,8 @@ export const MANIFESTS: readonly Samples[] = [
   { variables, restart, files, oneFile },
   REFERENCES,
   { agent: withUsualApp(agent), agentOnce },
+  { trailingComment: withLine('A = ./db#a # main') },
+  ESCAPED,
 ];
 
 export const WITH_TEMPLATE_FILE: Samples = {
@@ -102,6 +114,8 @@ export const RENDERINGS: readonly Samples[] = [
   each(REFERENCES, inDeployment),
   { agentOff: { items: [inDeployment(agentOff), KYVERNO_POLICY, volume] } },
   { networkPolicy: { items: [inDeployment(volume), NETWORK_POLICY] } },
+  { twoLinesInOne: withLine('A = ./db#a;B=./db#b') },
+  ESCAPED,
 ];
 
 const moved = parse(read('e2e/values/external-secrets.yaml'));

@@ -29,4 +29,25 @@ export const DELIBERATE: readonly DeliberateDifference[] = [
     reason: 'a wrong result was corrected',
     because: "Without a type, a JWT mount accepted a pod's token for up to a year.",
   },
+  {
+    subjects: ['inject'],
+    input: /secretKeyRef\.key |secret\.items/,
+    outcome: /a reference to a Secret has the (key|path) ""/,
+    reason: 'the input could never have worked',
+    because: 'The init container got an empty key or path, and refused to start.',
+  },
+  {
+    subjects: ['inject', 'check'],
+    input: /^(trailingComment|twoLinesInOne)\b/,
+    outcome: /has the line /,
+    reason: 'the input could never have worked',
+    because: 'No pod could start with such a line.',
+  },
+  {
+    subjects: ['inject', 'check'],
+    input: /^escapedForHelm\b/,
+    outcome: /still escaped for Helm/,
+    reason: 'a wrong result was corrected',
+    because: "The app got the template's text instead of its secret.",
+  },
 ];
