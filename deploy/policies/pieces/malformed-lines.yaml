@@ -3,13 +3,16 @@
 # test/unit/cli/check/line-verdicts.slow.test.ts compares the two.
 # Each regular expression is a literal, because the API server would compile any other again for each line.
 
-# Nearly all lines are a plain NAME = PATH#FIELD, and need no further look.
+# Nearly all lines are a plain variable, directory or file, which one regular expression accepts.
 # Only the init container knows what an installation's own $(NAME) stands for, and which characters outside ASCII are
 # only spacing. It also removes quotes around a line or a file.
 - name: linesToJudge
   expression: |-
     ['env', 'secrets', 'as-secret'].map(key, variables.lines[key]
-      .filter(line, key == 'as-secret' || size(line) > 200 || !line.matches(r'^[A-Za-z_][\w.]* *= *(\.|[\w-]{3,})(/[\w-]+)+#[\w-]+$'))
+      .filter(line, size(line) > 200 || line.startsWith('vault-token') || !(
+        key == 'env' ? line.matches(r'^[A-Za-z_]\w* *(\[optional\] *)?= *(\.|[\w-]{3,})(/\w[\w.-]*)+#[\w-]+$')
+        : line.contains('/ =') ? line.matches(r'^[a-z0-9][a-z0-9.-]*/ = *(\.|[\w-]{3,})(/\w[\w.-]*)+$')
+        : key == 'secrets' && line.matches(r'^\w[\w.-]* *(\[0[46][04][04]\] *)?= *(\.|[\w-]{3,})(/\w[\w.-]*)+(#[\w-]+)?$')))
       .filter(line, (key == 'env' || !line.matches(r'^["\x27]')) &&
         !line.findAll(r'^.*?(\s#|\{\{|$)', 1)[0].matches(r'[^\t -~]') &&
         line.findAll(r'\$\(\w*.?', 100).all(name,
@@ -88,7 +91,8 @@
         : one.source.matches(r'^["\x27][^"\x27]*$') ? ['remove the quote before the path']
         : path.matches(r'["\x27]') ? (one.source.contains('/') && (one.key != 'env' || one.name.contains(',') || one.source.contains('#'))
           ? [] : [variables.lineAdvice[one.key]])
-        : !path.matches('[^/]/+[^/]') || one.start.matches(r'^[^\s#]*#\s') ? [variables.lineAdvice[one.key]]
+        : !(size(path) < 400 ? path.matches('[^/]/+[^/]') : one.source.contains('/')) || one.start.matches(r'^[^\s#]*#\s')
+          ? [variables.lineAdvice[one.key]]
         : one.start.matches(r'^[^"\x27]*\s=\s|^[^\s#]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#|^\./\S*\s+[\w./-]+=\S*/')
           ? [variables.lineAdvice.folded]
         : path.matches(r'^[\w+]+:|^/?(v1/[^/]+|ui/vault)/+[^/]')

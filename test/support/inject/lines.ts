@@ -40,6 +40,7 @@ export const WORKING: Readonly<Record<Key, readonly string[]>> = {
   ],
   secrets: [
     'a = ./db',
+    `a = ${'x'.repeat(400)}/db`,
     'a/ [0440 only=a,b] = ./db',
     '.a/b.p12 [base64 400] = ./db#a',
     '"a = ./db#a"',
