@@ -67,7 +67,7 @@ export class Installation implements AsyncDisposable {
     await admin.types(guide('start/install', 'Your registry requires authentication'));
     await applyObjects(DENY_ALL);
     await admin.types(guide('start/install', 'New namespaces deny outgoing traffic'));
-    await this.#setValues({
+    await this.setValues({
       rollouts: { interval: '1h' },
       injection: { login: { mount: 'kubernetes', type: 'kubernetes' } },
     });
@@ -96,7 +96,7 @@ export class Installation implements AsyncDisposable {
     ];
     admin.writes('access.yaml', stringify({ registry: this.registry, grants }));
     await admin.typed('vault secrets enable pki; vault secrets enable database');
-    await this.#setValues({
+    await this.setValues({
       rollouts: { interval: '5s', minLifetime: '1m' },
       injection: { env: { SECRETS_REFRESH: '2s' }, imagePullSecrets: [{ name: 'registry' }] },
     });
@@ -111,7 +111,7 @@ export class Installation implements AsyncDisposable {
   }
 
   /** Replaces these top-level keys of values.own.yaml, for the next upgrade. */
-  async #setValues(values: object): Promise<void> {
+  async setValues(values: object): Promise<void> {
     const before = parse(await this.admin.typed('cat values.own.yaml'));
     this.admin.writes('values.own.yaml', stringify({ ...before, ...values }));
   }
