@@ -38,8 +38,9 @@ function list(items: readonly string[]): string {
 function formats(): string[] {
   return Object.entries(FORMATS).map(([format, { pattern, text }]) => {
     const names = AUTHORS_ANNOTATIONS.filter((annotation) => annotation.format === format);
-    const key = `^(${names.map(({ name }) => shortName(name)).join('|')})$`;
-    return `{'key': ${quoted(key)}, 'value': ${regex(pattern)}, 'text': ${quoted(text)}}`;
+    // The API server would compile a regular expression for the names again for each annotation of each pod.
+    const shortened = names.map(({ name }) => shortName(name)).join(' ');
+    return `{'names': ${quoted(shortened)}, 'value': ${regex(pattern)}, 'text': ${quoted(text)}}`;
   });
 }
 

@@ -64,11 +64,18 @@
   expression: |-
     variables.ignoresExpiry || !(variables.ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
       ? variables.longRunningContainers : variables.apps.filter(c, variables.restartsOnChange).map(c, c.name)
-# A rollout counts only where it replaces the secret in time. The first lines spare most workloads the search of their mounts.
+# This spares most workloads the search of their mounts: nothing expires, a sidecar updates it, or the app is replaced in time.
+- name: isPlainlyCovered
+  expression: |-
+    size(variables.expiringRequests) == 0 || (
+      variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
+      : variables.restartsOnChange ? size(variables.listedContainers) == 0
+      : variables.isSidecar && variables.expiringRequests.all(one, one.name.startsWith('secrets/')) &&
+        !variables.pod.spec.?volumes.orValue([]).exists(volume, volume.?name.orValue('') == 'kubernetes-vault'))
+# A rollout counts only where it replaces the secret in time.
 - name: unreplacedSecrets
   expression: |-
-    size(variables.expiringRequests) == 0 || (variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
-      : variables.longRunningContainers.all(name, name in variables.coveredContainers)) ? []
+    variables.isPlainlyCovered ? []
     : variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
 # A rollout needs the controllers to keep the lease alive.
 - name: advisesRollout

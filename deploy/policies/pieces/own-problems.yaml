@@ -6,7 +6,7 @@
 - name: formatProblems
   expression: |-
     variables.formats.map(format,
-      variables.ourAnnotations.filter(key, key.matches(format.key) && !variables.ourAnnotations[key].matches(format.value)).sort()
+      variables.ourAnnotations.filter(key, key in format.names.split(' ') && !variables.ourAnnotations[key].matches(format.value)).sort()
         .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
 - name: roleIdAdvice
   expression: |-

@@ -450,18 +450,18 @@ spec:
     - name: formats
       expression: |-
         [
-          {'key': '^(renew)$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-          {'key': '^(on-change)$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-          {'key': '^(folder)$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-          {'key': '^(templates)$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-          {'key': '^(refresh)$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-          {'key': '^(requests-cpu|limits-cpu)$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-          {'key': '^(requests-memory|limits-memory|requests-ephemeral-storage|limits-ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
+          {'names': 'renew', 'value': '^(true|false)$', 'text': '"true" or "false"'},
+          {'names': 'on-change', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
+          {'names': 'folder', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'names': 'templates', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'names': 'refresh', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'names': 'requests-cpu limits-cpu', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
+          {'names': 'requests-memory limits-memory requests-ephemeral-storage limits-ephemeral-storage', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
         ]
     - name: formatProblems
       expression: |-
         variables.formats.map(format,
-          variables.ourAnnotations.filter(key, key.matches(format.key) && !variables.ourAnnotations[key].matches(format.value)).sort()
+          variables.ourAnnotations.filter(key, key in format.names.split(' ') && !variables.ourAnnotations[key].matches(format.value)).sort()
             .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
     - name: roleIdAdvice
       expression: |-
@@ -1444,11 +1444,18 @@ spec:
       expression: |-
         variables.ignoresExpiry || !(variables.ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
           ? variables.longRunningContainers : variables.apps.filter(c, variables.restartsOnChange).map(c, c.name)
-    # A rollout counts only where it replaces the secret in time. The first lines spare most workloads the search of their mounts.
+    # This spares most workloads the search of their mounts: nothing expires, a sidecar updates it, or the app is replaced in time.
+    - name: isPlainlyCovered
+      expression: |-
+        size(variables.expiringRequests) == 0 || (
+          variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
+          : variables.restartsOnChange ? size(variables.listedContainers) == 0
+          : variables.isSidecar && variables.expiringRequests.all(one, one.name.startsWith('secrets/')) &&
+            !variables.pod.spec.?volumes.orValue([]).exists(volume, volume.?name.orValue('') == 'kubernetes-vault'))
+    # A rollout counts only where it replaces the secret in time.
     - name: unreplacedSecrets
       expression: |-
-        size(variables.expiringRequests) == 0 || (variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
-          : variables.longRunningContainers.all(name, name in variables.coveredContainers)) ? []
+        variables.isPlainlyCovered ? []
         : variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
     # A rollout needs the controllers to keep the lease alive.
     - name: advisesRollout

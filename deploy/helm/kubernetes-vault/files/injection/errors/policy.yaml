@@ -368,18 +368,18 @@ spec:
     - name: formats
       expression: |-
         [
-          {'key': '^(renew)$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-          {'key': '^(on-change)$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-          {'key': '^(folder)$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-          {'key': '^(templates)$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-          {'key': '^(refresh)$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-          {'key': '^(requests-cpu|limits-cpu)$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-          {'key': '^(requests-memory|limits-memory|requests-ephemeral-storage|limits-ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
+          {'names': 'renew', 'value': '^(true|false)$', 'text': '"true" or "false"'},
+          {'names': 'on-change', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
+          {'names': 'folder', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'names': 'templates', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'names': 'refresh', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'names': 'requests-cpu limits-cpu', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
+          {'names': 'requests-memory limits-memory requests-ephemeral-storage limits-ephemeral-storage', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
         ]
     - name: formatProblems
       expression: |-
         variables.formats.map(format,
-          variables.ourAnnotations.filter(key, key.matches(format.key) && !variables.ourAnnotations[key].matches(format.value)).sort()
+          variables.ourAnnotations.filter(key, key in format.names.split(' ') && !variables.ourAnnotations[key].matches(format.value)).sort()
             .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
     - name: roleIdAdvice
       expression: |-
@@ -816,11 +816,18 @@ spec:
       expression: |-
         variables.ignoresExpiry || !(variables.ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
           ? variables.longRunningContainers : variables.apps.filter(c, variables.restartsOnChange).map(c, c.name)
-    # A rollout counts only where it replaces the secret in time. The first lines spare most workloads the search of their mounts.
+    # This spares most workloads the search of their mounts: nothing expires, a sidecar updates it, or the app is replaced in time.
+    - name: isPlainlyCovered
+      expression: |-
+        size(variables.expiringRequests) == 0 || (
+          variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
+          : variables.restartsOnChange ? size(variables.listedContainers) == 0
+          : variables.isSidecar && variables.expiringRequests.all(one, one.name.startsWith('secrets/')) &&
+            !variables.pod.spec.?volumes.orValue([]).exists(volume, volume.?name.orValue('') == 'kubernetes-vault'))
+    # A rollout counts only where it replaces the secret in time.
     - name: unreplacedSecrets
       expression: |-
-        size(variables.expiringRequests) == 0 || (variables.rollsOutOnChange ? variables.expiringRequests.all(one, one.whyNoRollout == '')
-          : variables.longRunningContainers.all(name, name in variables.coveredContainers)) ? []
+        variables.isPlainlyCovered ? []
         : variables.expiringSecrets.filter(one, !(one.container in variables.coveredContainers) && (!variables.rollsOutOnChange || one.whyNoRollout != ''))
     # A rollout needs the controllers to keep the lease alive.
     - name: advisesRollout
@@ -1049,7 +1056,7 @@ spec:
     - name: old_formatProblems
       expression: |-
         variables.formats.map(format,
-          variables.old_ourAnnotations.filter(key, key.matches(format.key) && !variables.old_ourAnnotations[key].matches(format.value)).sort()
+          variables.old_ourAnnotations.filter(key, key in format.names.split(' ') && !variables.old_ourAnnotations[key].matches(format.value)).sort()
             .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
     - name: old_takenNames
       expression: |-
@@ -1392,10 +1399,16 @@ spec:
       expression: |-
         variables.old_ignoresExpiry || !(variables.old_ourAnnotations[?'on-change'].orValue('rollout') in ['rollout', 'restart'])
           ? variables.old_longRunningContainers : variables.old_apps.filter(c, variables.old_restartsOnChange).map(c, c.name)
+    - name: old_isPlainlyCovered
+      expression: |-
+        size(variables.old_expiringRequests) == 0 || (
+          variables.old_rollsOutOnChange ? variables.old_expiringRequests.all(one, one.whyNoRollout == '')
+          : variables.old_restartsOnChange ? size(variables.old_listedContainers) == 0
+          : variables.old_isSidecar && variables.old_expiringRequests.all(one, one.name.startsWith('secrets/')) &&
+            !variables.old_pod.spec.?volumes.orValue([]).exists(volume, volume.?name.orValue('') == 'kubernetes-vault'))
     - name: old_unreplacedSecrets
       expression: |-
-        size(variables.old_expiringRequests) == 0 || (variables.old_rollsOutOnChange ? variables.old_expiringRequests.all(one, one.whyNoRollout == '')
-          : variables.old_longRunningContainers.all(name, name in variables.old_coveredContainers)) ? []
+        variables.old_isPlainlyCovered ? []
         : variables.old_expiringSecrets.filter(one, !(one.container in variables.old_coveredContainers) && (!variables.old_rollsOutOnChange || one.whyNoRollout != ''))
     - name: old_errors
       expression: |-
