@@ -75,6 +75,8 @@ export async function expiringSecrets(
   outputs: readonly Output[],
   stoppedAt: Rendered['stoppedAt'],
 ): Promise<Finding[]> {
+  // The policies can't be evaluated for such a pod, which has a finding for that.
+  if (checked.inputs === undefined) return [];
   const { fixedUses, coveredContainers, rollsOutOnChange } = admit(
     checked.workload,
     checked.layout,

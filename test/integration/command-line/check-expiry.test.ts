@@ -110,6 +110,12 @@ test('either annotation is enough, and a file needs none', async () => {
   await assertExpires(webWith({ env, 'on-expiry': 'Ignore' }));
 });
 
+test('a pod that the policies cannot read does not end the check', async () => {
+  const object = webWith({});
+  object.spec.template.metadata.annotations = { 'pod.boostport.com/vault-env': { A: DATABASE } };
+  assert.deepEqual(await check(object), []);
+});
+
 test('a file that is never updated counts as a variable', async () => {
   const mounting = (annotations: Record<string, string>, volume: object, subPath: string) => {
     const web = webWith(annotations);

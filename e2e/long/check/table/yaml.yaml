@@ -142,8 +142,8 @@
     pod.boostport.com/vault-env: DB_PASSWORD = ./db#password
   container: |
     env: [{ name: DB_PASSWORD, value: changeme }]
-  check: warns
-  node: 'wrong: DB_PASSWORD'
+  check: fails
+  node: 'refused: .*overrides the secret'
 
 - name: a pod in kube-system
   annotations: |
