@@ -3,6 +3,7 @@
  * that flaw. A Secret that has the flaw already goes on following Vault, because its app may never have needed more.
  */
 import type { Gap } from '../pod/secrets/template/gaps.ts';
+import { STILL_ESCAPED } from '../pod/secrets/template/helm-escape.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { type EntryError, unusable } from './entry-error.ts';
 import type { LiveSecret, SecretData } from './live-secret.ts';
@@ -17,7 +18,7 @@ export interface Flaw {
    * - `doubtful`: it may be meant, such as an empty string for a missing field.
    */
   readonly kind: 'unreadable' | 'no-value' | 'doubtful';
-  /** Its message has nothing from Vault, so `check` can print it. */
+  /** Its message has no value from Vault, so `check` can print it. */
   readonly error: EntryError;
 }
 
@@ -36,6 +37,17 @@ export function flawOfGap(
   const text = `${key ?? 'from'} has ${standIn} in place of ${what}: ${remedy}`;
   const error = unusable('missing-field', text, key, field);
   return { keys, kind: isNoValue ? 'no-value' : 'doubtful', error };
+}
+
+/** @param key undefined for a source in `from`, whose keys come from Vault and so stay out of Events */
+export function flawOfNull(key: string | undefined, nullKey: string): Flaw {
+  const text = `the field for ${sanitize(nullKey)} is null: give it a value in Vault, which can be an empty string`;
+  return { keys: [nullKey], kind: 'doubtful', error: unusable('null-field', text, key) };
+}
+
+export function flawOfEscape(key: string): Flaw {
+  const error = unusable('helm-escape', `${key} ${STILL_ESCAPED}`, key);
+  return { keys: [key], kind: 'unreadable', error };
 }
 
 /** How a Secret's note lists a flaw, such as `url:missing-field:password`. */

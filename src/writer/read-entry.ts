@@ -6,13 +6,15 @@ import { caExpiryOf } from '../pod/secrets/read/ca-expiry.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { RequestedSecret } from '../pod/secrets/read/request.ts';
 import type { Gap } from '../pod/secrets/template/gaps.ts';
+import { isEscapedForHelm } from '../pod/secrets/template/helm-escape.ts';
 import { answersIn, type OutputDeps, renderOutputs } from '../pod/secrets/write/outputs.ts';
+import { formatField } from '../pod/secrets/write/render.ts';
 import type { Clock } from '../shared/base/clock.ts';
 import { fieldsIn } from '../shared/base/json.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { decodeFields } from './decode-fields.ts';
 import { inSource, unusable } from './entry-error.ts';
-import { type Flaw, flawOfGap, idOf } from './flaws.ts';
+import { type Flaw, flawOfEscape, flawOfGap, flawOfNull, idOf } from './flaws.ts';
 import type { Content } from './kept-secret.ts';
 import { digestOf, type Entry } from './list.ts';
 import { requireIntact, requireKeyPair, requireLasting } from './never-written.ts';
@@ -30,7 +32,7 @@ interface ReadDeps extends Omit<OutputDeps, 'plan'> {
 }
 
 interface Rendered {
-  readonly values: readonly (readonly [key: string, value: string | Buffer])[];
+  readonly values: readonly (readonly [key: string, value: string | Buffer, isNull: boolean])[];
   readonly answers: readonly SecretAnswer[];
   readonly gaps: readonly Gap[];
 }
@@ -48,8 +50,11 @@ export async function readEntry(
 ): Promise<{ content: Content; flaws: Flaw[] }> {
   const data = new Map<string, string>();
   const issued = new Set<string>();
+  /** By key, because a later source can override a null. */
+  const nulls = new Map<string, Flaw>();
   const set = (key: string, base64: string, isIssued: boolean) => {
     data.set(key, base64);
+    nulls.delete(key);
     if (isIssued) issued.add(key);
     else issued.delete(key);
   };
@@ -63,7 +68,12 @@ export async function readEntry(
     const own = answers.filter(isGenerated);
     generated.push(...own);
     isMixed ||= own.length > 0 && own.length < answers.length;
-    for (const [key, value] of values) set(key, toBase64(value), own.length > 0);
+    for (const [key, value, isNull] of values) {
+      set(key, toBase64(value), own.length > 0);
+      if (isNull && own.length === 0) nulls.set(key, flawOfNull(source.key, key));
+    }
+    if (source.key !== undefined && isEscapedForHelm(source.text))
+      flaws.push(flawOfEscape(source.key));
     // An issued value differs each time, so an old gap could pass for a new one, and let a certificate expire.
     if (own.length > 0) continue;
     const keys = values.map(([key]) => key);
@@ -89,7 +99,8 @@ export async function readEntry(
     expiry: kept ? kept.note.expiry : firstExpiry(generated, deps.clock),
     flaws: flaws.length > 0 ? flaws.map(idOf).sort() : undefined,
   };
-  return { content: { data: secretData, note }, flaws };
+  // The note needn't list the nulls, because a key that was null before still has the same value.
+  return { content: { data: secretData, note }, flaws: [...flaws, ...nulls.values()] };
 }
 
 class WouldIssueError extends Error {}
@@ -106,7 +117,11 @@ async function render(
       ? Promise.reject(new WouldIssueError())
       : (deps.guard?.(requested) ?? deps.reader.load(requested));
   const gaps: Gap[] = [];
-  const files = [withOnGap(file, (gap) => gaps.push(gap))];
+  let isNull = false;
+  const onNull = () => {
+    isNull = true;
+  };
+  const files = [observed(file, (gap) => gaps.push(gap), onNull)];
   const [output] = await renderOutputs({ ...deps, plan: { files } }, load).catch(
     (error: unknown) => (error instanceof WouldIssueError ? [] : Promise.reject(error)),
   );
@@ -119,14 +134,21 @@ async function render(
   const values =
     key === undefined
       ? splitFields(entry, decodeFields(content), answers)
-      : [[key, content] as const];
+      : [[key, content, isNull] as const];
   return { values, answers, gaps };
 }
 
-function withOnGap(file: PlannedFile, onGap: (gap: Gap) => void): PlannedFile {
+/** Makes the rendering report each missing field that a template prints, and a single field that is null. */
+function observed(file: PlannedFile, onGap: (gap: Gap) => void, onNull: () => void): PlannedFile {
   const { source } = file;
-  if (source.kind !== 'template') return file;
-  return { ...file, source: { ...source, template: { ...source.template, onGap } } };
+  if (source.kind === 'template')
+    return { ...file, source: { ...source, template: { ...source.template, onGap } } };
+  if (source.kind !== 'secret') return file;
+  const format = (field: string, value: unknown) => {
+    if (value === null) onNull();
+    return (source.format ?? formatField)(field, value);
+  };
+  return { ...file, source: { ...source, format } };
 }
 
 /** Turns the JSON object from a source in `from` into keys. */
@@ -151,7 +173,9 @@ function splitFields(
         `a Secret can't have the key "${sanitize(key)}": list the fields below keys, with other names`,
       );
     }
-    return hasCountdown && key === 'ttl' ? [] : [[key, format(key, value)] as const];
+    return hasCountdown && key === 'ttl'
+      ? []
+      : [[key, format(key, value), value === null] as const];
   });
 }
 

@@ -78,6 +78,8 @@ const ENTRY_CAUSES: Readonly<
   'invalid-field-name': ['entry-unusable'],
   'invalid-value': ['entry-unusable', 'keystore'],
   'invalid-source': ['entry-unusable', 'password'],
+  'null-field': ['entry-unusable', 'password'],
+  'helm-escape': ['entry-unusable', 'password'],
   'invalid-template': ['entry-unusable', 'uri'],
   'template-failed': ['entry-unusable', 'uri'],
   leased: ['entry-unusable'],

@@ -128,13 +128,13 @@
       : one.start.matches(r'^[^{]*\{\{-?\s*(with +)?secret +(\x27|[\w.]+/)') ? ['put the path in double quotes']
       : []).map(advice, one.subject + advice)).flatten()
 # A template that reads from Vault, and is quoted to get it past Helm, in a chart that doesn't evaluate it. The init
-# container accepts such a line. src/cli/common/lint/rules/lines.ts looks for the same in the ConfigMap of templates.
+# container accepts such a line. src/pod/secrets/template/helm-escape.ts finds the same in ConfigMaps and real Secrets.
 - name: helmEscapes
   expression: |-
     variables.namedLines.filter(one, one.source.contains('{{') && one.start.matches(
-        r'\{\{-?\s*(`[^`]*|"[^"]*)\{\{(["`] *\}\})?([^`{}]*[ (=])?((secret|pkiCert) +[\\"($]|env +\\?"VAULT_)'))
+        r'\{\{-?\s*(printf +)?(`[^`]*|"[^"]*)\{\{(["`] *\}\})?([^`{}]*[ (=])?((secret|pkiCert) +[\\"($]|env +\\?"VAULT_|\.Data\.)'))
       .map(one, one.subject + "it is still escaped for Helm, so the app would get the template's text: remove the escape, such as " +
-        '{{` and `}}. If you do want that text, write print before its opening quote')
+        '{{` and `}}. If you do want that text, make print the only word before its opening quote')
 - name: duplicateNames
   expression: |-
     ['env', 'secrets', 'as-secret'].filter(key, size(variables.lines[key]) > 0).map(key, [key == 'env' ? variables.writtenEnvNames

@@ -110,11 +110,18 @@ export const DENIED_LINES: readonly (readonly [Key, string, string, string])[] =
   ['env', 'A = secret/apps/{{ .Release.Namespace }}/db#a', 'write its value', 'A = ./db#a'],
   ['env', 'A = {{ .Data.data.a }}', 'requires {{ with secret', `A = ${TEMPLATE}`],
   ['env', `A = {{\`${TEMPLATE}\`}}`, ESCAPED, `A = ${TEMPLATE}`],
+  ['env', `A = {{ printf \`${TEMPLATE}\` }}`, ESCAPED, `A = ${TEMPLATE}`],
+  [
+    'env',
+    'A = {{ with secret "./db" }}{{`{{ .Data.data.a }}`}}{{ end }}',
+    ESCAPED,
+    `A = ${TEMPLATE}`,
+  ],
   ['secrets', `a = {{ ${JSON.stringify(TEMPLATE)} }}`, ESCAPED, `a = ${TEMPLATE}`],
   [
     'secrets',
     'a = {{ "{{" }} secret "./db" }}',
-    'write print before its opening quote',
+    'make print the only word before its opening quote',
     'a = {{ print "{{" }} secret "./db" }}',
   ],
 ];

@@ -82,6 +82,13 @@ export const DENIED: Readonly<Record<string, Denial>> = {
     ROLLOUT,
     'rollout',
   ),
+  'a path with a final slash': expiring('P = database/creds/web/#password', ROLLOUT, 'rollout'),
+  'a path in single quotes': expiring("P = 'database/creds/web#password'", ROLLOUT, 'rollout'),
+  'a path from printf': expiring(
+    'P = {{ (secret (printf "database/creds/%s" "web")).Data.password }}',
+    ROLLOUT,
+    'rollout',
+  ),
   'a variable from a static role': expiring(
     'PASSWORD=database/static-creds/web#password',
     RESTART,
@@ -118,7 +125,7 @@ export const DENIED: Readonly<Record<string, Denial>> = {
     corrected: web({ ...FILE, renew: 'false', 'on-change': 'rollout' }),
   },
   'a lease in a file with subPath': {
-    object: web(FILE, withSubPath('db.json')),
+    object: web(FILE, withSubPath('./db.json')),
     message: `never updated through subPath, and will stop working while the app is running: ${ROLLOUT}`,
     corrected: web({ ...FILE, 'on-change': 'rollout' }, withSubPath('db.json')),
   },
@@ -228,6 +235,14 @@ export const ADMITTED: Readonly<Record<string, KubeObject>> = {
     { 'as-secret': 'db/password = database/creds/web#password\ndb/host = ./db#host' },
     withKeyAt('host'),
   ),
+  'a lease in a directory with subPath': web(
+    { secrets: 'db/ = database/creds/web' },
+    withSubPath('db/'),
+  ),
+  "a template's own text that resembles a lease": web({
+    env: 'A = {{ (secret "./db").Data.data.a }} keyfile=/etc/gcp/creds/key.json',
+  }),
+  'a longer path that resembles a lease': web({ env: 'A = teams/creds/shop/db#a' }),
   'a lease in a Job without a sidecar': web({ ...FILE, renew: 'false' }, {}, 'Job'),
   "a static role's password that is needed only at the start, with rollouts": web({
     env: `PASSWORD = ${STATIC}#password`,

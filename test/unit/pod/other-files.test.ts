@@ -1,6 +1,15 @@
 /** What our container leaves alone in a volume that it shares with the app's data, and what it keeps out of it. */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { test } from 'node:test';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { ModelPod } from '../../support/secrets/model-pod.ts';
@@ -53,4 +62,15 @@ test("the app's volume, and the copy in it, get the secrets and no token that is
     const files = ['a', 'token', 'vault-token'].map((name) => rig.pod.file(`${folder}/${name}`));
     assert.deepEqual(files, ['one', undefined, undefined]);
   }
+});
+
+test('a directory that the app mounts with subPath follows a change', async () => {
+  const environment = { SUBPATH_COPY: 'true' };
+  using rig = await aPod({ secrets: 'conf/ = secret/data/app', environment });
+  // The kubelet resolves every symlink once, when it mounts the directory.
+  const mounted = realpathSync(rig.pod.path('volume/conf'));
+  const { ino } = statSync(mounted);
+  rig.vault.kv.set('app', { a: 'two' });
+  await rig.advanceSeconds(60);
+  assert.deepEqual([readFileSync(`${mounted}/a`, 'utf8'), statSync(mounted).ino], ['two', ino]);
 });

@@ -68,6 +68,45 @@ for (const [convert, text, broken = RENAMED] of [
   });
 }
 
+for (const entry of [
+  { keys: { password: 'secret/db#password', user: 'secret/db#user' } },
+  { from: ['secret/db'] },
+  { from: ['secret/db'], valuesLike: 'vault-secrets-operator' },
+] as const) {
+  test(`a null doesn't replace a value, but a key that was always null holds nothing up: ${JSON.stringify(entry)}`, async () => {
+    using world = new WriterWorld();
+    const pod = await started(world, entry, { user: null, password: 'first' });
+    await change(world, { user: null, password: 'second' });
+    assert.deepEqual([world.valuesOf('app')?.['password'], await pod.problems()], ['second', []]);
+
+    await change(world, { user: null, password: null });
+    assert.equal(world.valuesOf('app')?.['password'], 'second');
+    const [problem = assert.fail()] = await reportedBy(pod);
+    assert.match(describeProblem(problem).message, /is null in Vault/);
+
+    await change(world, { user: null, password: '' });
+    assert.deepEqual([world.valuesOf('app')?.['password'], await pod.problems()], ['', []]);
+  });
+}
+
+test('a null that another source overrides is no flaw', async () => {
+  using world = new WriterWorld();
+  const entry = { from: ['secret/db'], keys: { password: 'secret/db#next' } };
+  await started(world, entry, { password: null, next: 'first' });
+  await change(world, { password: null, next: 'second' });
+  assert.equal(world.valuesOf('app')?.['password'], 'second');
+});
+
+test('a template that is still escaped for Helm makes no Secret', async () => {
+  using world = new WriterWorld();
+  const password = '{{`{{ with secret "secret/db" }}{{ .Data.data.password }}{{ end }}`}}';
+  const pod = await started(world, { keys: { password } }, LOGIN);
+  await world.advanceSeconds(130);
+  assert.equal(world.valuesOf('app'), undefined);
+  const [problem = assert.fail()] = await reportedBy(pod);
+  assert.match(describeProblem(problem).message, /still escaped for Helm/);
+});
+
 for (const [absent, standIn] of [
   ['.Secrets.absent', '<no value>'],
   ['get .Secrets "absent"', ''],

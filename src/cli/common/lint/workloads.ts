@@ -20,7 +20,6 @@ import { Locator } from './locator.ts';
 import type { OwnFolder } from './own-folder.ts';
 import { checkPlan } from './plan.ts';
 import {
-  expiringSecrets,
   ignoredAnnotations,
   injectorAnnotations,
   invalidAnnotations,
@@ -43,6 +42,7 @@ import {
   unservedNamespace,
 } from './rules/cluster.ts';
 import { unreportedDenials } from './rules/denials.ts';
+import { expiringSecrets } from './rules/expiry.ts';
 import {
   emptySubPaths,
   helmEscapes,

@@ -76,13 +76,17 @@ export function describeChanges(changes: readonly Change[]): string {
 
 function symptomsOf({
   status,
+  facts,
   blocker,
   recordProblem,
   unchecked,
 }: KnownWorkload): SymptomWithState[] {
   const { progress } = status;
+  // The team has just removed the annotation, and Kubernetes is replacing the pods that have it.
+  const isUpdating = facts?.updatedPods === 'none' || facts?.updatedPods === 'some';
+  const isLeaving = blocker?.reason === 'not-asked' && isUpdating;
   const warnings = [
-    progress.state === 'current' && blocker,
+    progress.state === 'current' && !isLeaving && blocker,
     ...status.warnings,
     recordProblem,
   ].flatMap((one): SymptomWithState | [] => (one ? { state: 'unfollowed', ...one } : []));

@@ -37,13 +37,19 @@ export function writeFiles(
     },
     ...plan.volumes.map((volume) => ({ ...volume, files: inVolume(volume.name) })),
   ];
+  const hasCopy = ({ name }: { readonly name: string }) =>
+    settings.subPathCopy && name !== ENV_VOLUME;
   const copies = volumes
-    .filter(({ name }) => settings.subPathCopy && name !== ENV_VOLUME)
+    .filter(hasCopy)
     .map((volume) => ({ ...volume, root: join(volume.root, COPY_FOLDER) }));
   for (const copy of copies) modifyFile(copy.root, makeCopyFolder);
+  // Beside a copy, the root serves a pod's own subPaths. Through a symlink, such a folder would be emptied by each change.
+  const roots = volumes.map((volume) =>
+    hasCopy(volume) ? { ...volume, useHardLinks: true } : volume,
+  );
   // The apps mount the copies, so those come last. Otherwise, a write that fails could give them a value unannounced.
-  return [...volumes, ...copies]
-    .map((set) => replaceFiles(set.root, set.files, mode, log, { mountPoints: set.mountPoints }))
+  return [...roots, ...copies]
+    .map((set) => replaceFiles(set.root, set.files, mode, log, set))
     .includes(true);
 }
 

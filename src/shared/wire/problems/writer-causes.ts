@@ -15,6 +15,10 @@ const BY_CAUSE = {
     'the secret in Vault is missing a field that the entry reads',
     "add the field in Vault, or correct the field's name in the entry",
   ],
+  'null-field': [
+    'a field that the entry reads is null in Vault',
+    'give the field a value, which can be an empty string',
+  ],
   'no-fields': [
     'the entry reads a secret or a value that has no fields',
     'add the fields in Vault, or list a single value under keys in the entry',
@@ -32,6 +36,10 @@ const BY_CAUSE = {
     'correct the source in the entry',
   ],
   'invalid-template': ["the entry's template is invalid", 'correct the template'],
+  'helm-escape': [
+    "the entry's template is still escaped for Helm, so the Secret would get the template's text",
+    'remove the escape, because the chart does not evaluate its values',
+  ],
   'template-failed': [
     "the entry's template fails with the current values in Vault",
     'correct the secret in Vault, or the template',

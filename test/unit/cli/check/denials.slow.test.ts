@@ -50,6 +50,21 @@ test('a bare pod with a variable that expires gets a warning', async () => {
   assert.ok(findingsFor(pod, 'warning').includes('expiring-variable'));
 });
 
+test('check also finds a secret that expires in the ConfigMap of templates', () => {
+  const data = {
+    'db.conf': '{{ with secret "database/static-creds/web" }}{{ .Data.password }}{{ end }}',
+  };
+  const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'files' }, data };
+  const namesWith = (onChange: string) =>
+    checkWorkloads([web({ templates: 'files', 'on-change': onChange }), configMap], {
+      namespace: 'shop',
+    })
+      .flatMap(({ findings }) => findings)
+      .filter(({ severity }) => severity === 'mistake')
+      .map(({ name }) => name);
+  assert.deepEqual([namesWith('rollout'), namesWith('restart')], [['expiring-variable'], []]);
+});
+
 test('a path in a KV engine that the installation knows is never taken for a lease', async () => {
   const object = web({ env: 'A = legacy/creds/db#a' });
   assert.match((await inject(policy, object)).stderr, /^error: .*vault-on-expiry: ignore/);

@@ -99,7 +99,7 @@ function goesWrongLater(key: Key, lines: string): boolean {
   return files.some(({ source }) => {
     const nextLine = /=.*\/.*#/;
     if (source.kind === 'secret') return nextLine.test(source.field ?? '');
-    const isEscaped = /\{\{\s*["`].*\{\{.*secret /.test(source.text);
+    const isEscaped = /\{\{\s*(printf +)?["`].*\{\{.*(secret |\.Data\.)/.test(source.text);
     const isFolded = /\}\}.*= +\.\/.*#|^\.\/.*#.* = /.test(source.text);
     const leavesFolder = source.text.includes('secret "../');
     return isEscaped || isFolded || leavesFolder || findTemplateError(source.text) !== undefined;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { grantedVersions } from '../../../../src/controller/rollouts/granted-paths.ts';
+import { problemsOf } from '../../../../src/controller/rollouts/report/problems.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
 import { reportVersions } from '../../../../src/pod/secrets/refresh/report-versions.ts';
@@ -72,6 +73,18 @@ for (const [cause, on, spec] of [
     assert.deepEqual([world.patches, more], [[], []]);
   });
 }
+
+test('a template without the annotation gets no warning while its pods are being replaced', async () => {
+  const { world } = await aRunningWorkload();
+  const [known = assert.fail()] = world.followed();
+  const reasonsWith = (updatedPods: 'some' | 'all') =>
+    problemsOf({
+      ...known,
+      blocker: { reason: 'not-asked' },
+      facts: known.facts && { ...known.facts, updatedPods },
+    }).map(({ reason }) => reason);
+  assert.deepEqual([reasonsWith('some'), reasonsWith('all')], [[], ['not-asked']]);
+});
 
 test('a Job is told to remove the annotation, since restart would make it fail', async () => {
   const { world } = await aRunningWorkload({ kind: 'Job' });

@@ -1292,13 +1292,13 @@ spec:
           : one.start.matches(r'^[^{]*\{\{-?\s*(with +)?secret +(\x27|[\w.]+/)') ? ['put the path in double quotes']
           : []).map(advice, one.subject + advice)).flatten()
     # A template that reads from Vault, and is quoted to get it past Helm, in a chart that doesn't evaluate it. The init
-    # container accepts such a line. src/cli/common/lint/rules/lines.ts looks for the same in the ConfigMap of templates.
+    # container accepts such a line. src/pod/secrets/template/helm-escape.ts finds the same in ConfigMaps and real Secrets.
     - name: helmEscapes
       expression: |-
         variables.namedLines.filter(one, one.source.contains('{{') && one.start.matches(
-            r'\{\{-?\s*(`[^`]*|"[^"]*)\{\{(["`] *\}\})?([^`{}]*[ (=])?((secret|pkiCert) +[\\"($]|env +\\?"VAULT_)'))
+            r'\{\{-?\s*(printf +)?(`[^`]*|"[^"]*)\{\{(["`] *\}\})?([^`{}]*[ (=])?((secret|pkiCert) +[\\"($]|env +\\?"VAULT_|\.Data\.)'))
           .map(one, one.subject + "it is still escaped for Helm, so the app would get the template's text: remove the escape, such as " +
-            '{{` and `}}. If you do want that text, write print before its opening quote')
+            '{{` and `}}. If you do want that text, make print the only word before its opening quote')
     - name: duplicateNames
       expression: |-
         ['env', 'secrets', 'as-secret'].filter(key, size(variables.lines[key]) > 0).map(key, [key == 'env' ? variables.writtenEnvNames
@@ -1390,14 +1390,17 @@ spec:
         (dyn(variables.kvEngines) + [string(variables.namespaceRoles[?'folder'].orValue('secret')), variables.fromVault].map(folder, folder.split('/')[0]))
           .map(mount, string(mount) + '/')
     # A policy can't ask Vault for an engine's type, so it goes by the shape of the path: MOUNT/creds/ROLE, for example.
-    # The user name of a static role never changes. A request's name is ANNOTATION/NAME, such as secrets/db.json or as-secret/db/.
+    # The user name of a static role never changes, and the text around a template's actions is the app's own.
+    # A request's name is ANNOTATION/NAME, such as secrets/db.json or as-secret/db/.
     - name: expiringRequests
       expression: |-
         ['env', 'secrets', 'as-secret'].filter(key, variables.ourAnnotations[?key].orValue('').matches('/(creds|static-creds?|sts|issue)/')).map(key,
           variables.lines[key].filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
-            line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)
+            (line.contains('{{') ? line.findAll(r'\{\{.*?\}\}', 100).join(' ') : line)
+              .findAll(r'[=\s"`\x27][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()%-]{1,200}(/[\w.@$(%-])?', 3)
               .map(found, found.findAll(r'[\w.$].*', 1)[0])
-              .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+              .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/(creds?|static-creds?|sts|issue)/[^/]+/.$') &&
+                !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
               .map(path, {'path': string(path), 'name': key + '/' + line.findAll(r'^[^\s=\[]*', 1)[0],
                 'whyNoRollout': path.contains('/static-cred') ? "a rollout can't replace a static role's password in time"
                   : !variables.rollouts ? 'rollouts are disabled in this cluster'
@@ -1414,7 +1417,7 @@ spec:
       expression: |-
         variables.apps.map(c, [{'container': string(c.name), 'name': 'env/', 'form': 'variable'}, {'container': string(c.name), 'name': 'secrets/', 'form': 'file'}]).flatten() +
         variables.containers.map(c, c.spec.?volumeMounts.orValue([]).filter(mount, mount.?name.orValue('') == 'kubernetes-vault')
-          .map(mount, string(mount.?subPath.orValue(mount.?subPathExpr.orValue('')))).map(part,
+          .map(mount, string(mount.?subPath.orValue(mount.?subPathExpr.orValue(''))).split('/').filter(step, !(step in ['', '.'])).join('/')).map(part,
             {'container': string(c.name), 'name': 'secrets/' + part, 'form': part == '' ? 'file' : 'subPath'})).flatten()
     - name: referenceUses
       expression: |-
@@ -1426,6 +1429,7 @@ spec:
                 'form': part == '' ? 'file' : 'subPath', 'inVolume': '/' + mount.name + '/' + part})
           ).flatten())[0]).flatten()).flatten()
     # A running container keeps the first value of a variable, of a file with subPath, and of any file in a pod without a sidecar.
+    # A directory with subPath is updated, and matches no request, because its name has no final slash.
     - name: fixedUses
       expression: |-
         (variables.annotatedUses + variables.referenceUses)

@@ -17,7 +17,6 @@ import { annotationsOf } from '../../model/workloads.ts';
 import { type Place, placesIn } from '../../references/places.ts';
 import { isRelease, VALUES_FIELDS } from '../../references/releases.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
-import { ANNOTATIONS_WITH_LINES } from '../locator.ts';
 import { MAY_CHANGE } from '../unrendered/placeholders.ts';
 import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
 
@@ -211,15 +210,6 @@ export function injectorAnnotations(planned: PlannedPod): Finding[] {
       planned.locate.annotation(key),
     ),
   ];
-}
-
-/** The API server never denies a bare pod. */
-export function expiringSecrets({ policy, warnings, object, locate, pod }: PlannedPod): Finding[] {
-  if (!policy.asksUs || warnings.expiryWarnings.length === 0) return [];
-  const key = ANNOTATIONS_WITH_LINES.find((one) => one in annotationsOf(pod));
-  const origin = locate.annotation(key ?? ANNOTATION.env);
-  const toFinding = object.kind === 'Pod' ? warning : mistake;
-  return warnings.expiryWarnings.map((one) => toFinding('expiring-variable', one, origin));
 }
 
 export function overriddenVariables({ warnings }: PlannedPod): Finding[] {

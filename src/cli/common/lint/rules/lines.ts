@@ -5,6 +5,7 @@ import { ANNOTATED_FOLDER } from '../../../../pod/secrets/plan/annotations.ts';
 import { overlap } from '../../../../pod/secrets/plan/grammar.ts';
 import { secretsRequestedBy } from '../../../../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../../../../pod/secrets/plan/planned-file.ts';
+import { isEscapedForHelm, STILL_ESCAPED } from '../../../../pod/secrets/template/helm-escape.ts';
 import { text } from '../../../../shared/base/json.ts';
 import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
 import { allContainers } from '../../../../shared/kube/containers.ts';
@@ -13,12 +14,14 @@ import {
   REMOVE_FIELD_WILDCARD,
   REMOVE_PATH_WILDCARD,
 } from '../../../../shared/wire/mistakes.ts';
+import { LIST_KEY } from '../../../../writer/list.ts';
 import { findTemplateError } from '../../model/template-check.ts';
 import { type Finding, mistake, warning } from '../finding.ts';
 import {
   configMapOf,
   type LocatedPod,
   linesOf,
+  type Plan,
   type PlannedPod,
   settingsOf,
   templatesOf,
@@ -50,23 +53,17 @@ export function helmExpressions(pod: PlannedPod): Finding[] {
   );
 }
 
-/**
- * A template that reads from Vault, and is quoted to get it past Helm, in a chart that doesn't evaluate it. The admission
- * policy has the same expression, but can't see a ConfigMap.
- */
-const HELM_ESCAPE =
-  /\{\{-?\s*(`[^`]*|"[^"]*)\{\{(["`] *\}\})?([^`{}]*[ (=])?((secret|pkiCert) +[\\"($]|env +\\?"VAULT_)/;
-
-export function helmEscapes(pod: LocatedPod): Finding[] {
-  return [...linesOf(pod), ...templatesOf(pod)]
-    .filter(({ content }) => HELM_ESCAPE.test(content))
-    .map(({ where, origin }) =>
-      mistake(
-        'helm-escape',
-        `${where} is still escaped for Helm, so the app would get the template's text: remove the escape, such as {{\` and \`}}. If you do want that text, write print before its opening quote`,
-        origin(),
-      ),
-    );
+export function helmEscapes(pod: LocatedPod & Pick<Plan, 'entries'>): Finding[] {
+  const inEntries = (pod.entries ?? []).flatMap(({ id, sources }) =>
+    (sources instanceof Error ? [] : sources).map(({ key = 'from', text: content }) => ({
+      where: `${key} in the entry ${id}`,
+      content,
+      origin: () => pod.locate.template(LIST_KEY),
+    })),
+  );
+  return [...linesOf(pod), ...templatesOf(pod), ...inEntries]
+    .filter(({ content }) => isEscapedForHelm(content))
+    .map(({ where, origin }) => mistake('helm-escape', `${where} ${STILL_ESCAPED}`, origin()));
 }
 
 export function trailingComments(pod: PlannedPod): Finding[] {
