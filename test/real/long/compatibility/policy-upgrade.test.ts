@@ -159,8 +159,17 @@ async function bothPods(namespace: string): Promise<KubeObject[]> {
   const pods = await Promise.all(
     [SERVED.variables, SERVED.agent].map((pod) => admitted(pod, namespace)),
   );
-  for (const { spec } of pods) assert.equal(spec.initContainers[0].name, 'kubernetes-vault');
+  for (const { spec } of pods) {
+    assert.equal(spec.initContainers[0].name, 'kubernetes-vault');
+    removeNewFields(spec.initContainers[0]);
+  }
   return pods;
+}
+
+/** Removes what this version adds to the sidecar on purpose. */
+function removeNewFields(container: KubeObject): void {
+  container.env = container.env.filter(({ name }: KubeObject) => name !== 'STARTUP_GRACE_PERIOD');
+  delete container.startupProbe?.terminationGracePeriodSeconds;
 }
 
 /** Admits both pods again and again while `change` runs, and once more afterwards. */
