@@ -60,7 +60,23 @@ const PODS = {
   },
 };
 
-/** What the admission policies cost a pod, with and without secrets. */
+function deploymentOf({
+  metadata: { annotations },
+}: {
+  metadata: { annotations: object };
+}): object {
+  const labels = { app: 'app' };
+  const template = { metadata: { labels, annotations }, spec: SPEC };
+  return { metadata: { name: 'app' }, spec: { selector: { matchLabels: labels }, template } };
+}
+
+const REQUESTS = {
+  ...PODS,
+  deployment: deploymentOf(PODS.owned),
+  'asking-deployment': deploymentOf(PODS.asking),
+};
+
+/** What the admission policies cost a pod and its Deployment, with and without secrets. */
 export const admission: Scenario = {
   name: 'admission',
   title: 'Admission of a pod',
@@ -80,9 +96,19 @@ export const admission: Scenario = {
     { id: 'bare-cpu', label: 'a pod without an owner: added CPU', unit: 'ms' },
     { id: 'asking-time', label: 'a pod with a secret: added time', unit: 'ms' },
     { id: 'asking-cpu', label: 'a pod with a secret: added CPU', unit: 'ms' },
+    {
+      id: 'deployment-cpu',
+      label: 'the Deployment of a pod without secrets: added CPU',
+      unit: 'ms',
+    },
+    {
+      id: 'asking-deployment-cpu',
+      label: 'the Deployment of a pod with a secret: added CPU',
+      unit: 'ms',
+    },
   ],
   withoutFloor: true,
-  runSeconds: 15,
+  runSeconds: 25,
   async prepare() {
     const plane = await startControlPlane();
     const setUp = async () => {
@@ -119,8 +145,11 @@ async function installPolicies(
   );
 }
 
-function admit(plane: Plane, namespace: string, pod: object): Promise<KubeObject> {
-  return plane.request('POST', `/api/v1/namespaces/${namespace}/pods?dryRun=All`, pod);
+function admit(plane: Plane, namespace: string, object: KubeObject): Promise<KubeObject> {
+  const [api, resource] = object.spec.template
+    ? ['apis/apps/v1', 'deployments']
+    : ['api/v1', 'pods'];
+  return plane.request('POST', `/${api}/namespaces/${namespace}/${resource}?dryRun=All`, object);
 }
 
 async function measure(plane: ControlPlane): Promise<Values> {
@@ -133,7 +162,7 @@ async function measure(plane: ControlPlane): Promise<Values> {
     return { time, cpu: usageOf(plane.apiServerPid).cpuMs - cpuMs };
   };
   const values: Record<string, number> = {};
-  for (const [kind, pod] of Object.entries(PODS)) {
+  for (const [kind, pod] of Object.entries(REQUESTS)) {
     const pairs = [];
     for (let turn = 0; turn < TURNS; turn += 1) {
       pairs.push([await costOf(WITHOUT, pod), await costOf(WITH, pod)] as const);
