@@ -117,7 +117,10 @@ test('the init container has the settings of the chart', async () => {
 
 test('with the CA in the policy, a pod needs no ConfigMap', async () => {
   const items = await renderedObjects('injection-pem');
-  const { stdout, stderr } = await inject({ kind: 'List', items }, SERVED.files);
+  const { stdout, stderr } = await inject(
+    { kind: 'List', items },
+    ourPod({ secrets: 'db = secret/db' }),
+  );
   assert.equal(stderr, '');
   const { initContainers, volumes } = parse(stdout).spec;
   const { VAULT_CACERT, VAULT_CACERT_BYTES, KEEP_RENEWING } = envOf(initContainers[0]);
