@@ -44,7 +44,7 @@ const ALL = [...DENIED, ...BY_SETTINGS, mounting, nullField];
 const titleOf = ({ kind, metadata }: KubeObject) =>
   `${kind} ${metadata.namespace}/${metadata.name}`;
 /** The workloads that the plan of `apply` names. */
-const namedIn = (printed: string) =>
+const namedIn = (printed: string): string[] =>
   printed.match(/(?<=^ {2})(Deployment|StatefulSet) [\w/-]+(?=: )/gm) ?? [];
 const podsFor = ({ metadata }: KubeObject) => podsOf(metadata.namespace, `app=${metadata.name}`);
 const readyFor = async (one: KubeObject) => (await podsFor(one)).filter(isReady);
@@ -241,7 +241,7 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
 
     const rotated = starting.filter(({ gets }) => gets === 'password');
     await admin.typed('vault write -f database/rotate-role/web');
-    const selector = `app in (${rotated.map(({ corrected }) => corrected.metadata.name)})`;
+    const selector = `app in (${rotated.map(({ corrected }) => corrected.metadata.name).join()})`;
     await team.kubectl('annotate', 'pods', '-l', selector, `${ANNOTATION.refreshAt}=now`);
     await Promise.all(rotated.map(assertWorks));
   });

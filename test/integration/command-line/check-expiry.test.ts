@@ -112,7 +112,9 @@ test('either annotation is enough, and a file needs none', async () => {
 
 test('a pod that the policies cannot read does not end the check', async () => {
   const object = webWith({});
-  object.spec.template.metadata.annotations = { 'pod.boostport.com/vault-env': { A: DATABASE } };
+  Object.assign(object.spec.template.metadata.annotations, {
+    'pod.boostport.com/vault-env': { A: DATABASE },
+  });
   assert.deepEqual(await check(object), []);
 });
 
