@@ -74,7 +74,10 @@ test('the doctor runs in a controller, and its report, progress and exit code ar
   assert.equal(errors, 'kubernetes-vault: Vault is slow\n');
   assert.equal(code, 1);
   const json = await typed(['-o', 'json']);
-  assert.deepEqual(JSON.parse(json.printed.replace(json.errors, '')).findings, [FINDING]);
+  const [remote, local] = JSON.parse(json.printed.replace(json.errors, '')).findings;
+  assert.deepEqual(remote, FINDING);
+  // This check runs on the user's machine, which has no kubeconfig here.
+  assert.deepEqual([local.check, local.result], ['injection.workloads', 'skipped']);
 });
 
 test("doctor pod gets the NetworkPolicies from the user's kubectl, and runs without them too", async () => {

@@ -86,7 +86,7 @@ async function examine(
     const { findings } = fieldsIn(stdout);
     if (Array.isArray(findings)) {
       const stopped = containers.flatMap(({ problem }) => problem ?? []);
-      return { findings: [...findings, ...(await workloads), ...stopped.map(asWarning)], code };
+      return { findings: [...findings, ...stopped.map(asWarning), ...(await workloads)], code };
     }
     if (isForbidden(stderr)) throw finder.missingPermission('run a command in a controller');
     failures.push(`${nameOf(container.pod)}: ${stderr || 'the doctor printed no report'}`);
