@@ -10,12 +10,12 @@
     (dyn(variables.kvEngines) + [string(variables.namespaceRoles[?'folder'].orValue('secret')), variables.fromVault].map(folder, folder.split('/')[0]))
       .map(mount, string(mount) + '/')
 # A policy can't ask Vault for an engine's type, so it goes by the shape of the path: MOUNT/creds/ROLE, for example.
-# The user name of a static role never changes, and the text around a template's actions is the app's own.
+# The user name of a static role and a certificate's CA outlast the secret, and the text around a template's actions is the app's own.
 # A request's name is ANNOTATION/NAME, such as secrets/db.json or as-secret/db/.
 - name: expiringRequests
   expression: |-
     ['env', 'secrets', 'as-secret'].filter(key, variables.ourAnnotations[?key].orValue('').matches('/(creds|static-creds?|sts|issue)/')).map(key,
-      variables.lines[key].filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$')).map(line,
+      variables.lines[key].filter(line, !line.matches(r'^[^{]*/static-creds?/[^\s#]+#username$|^[^{]*/issue/[^\s#]+#(issuing_ca|ca_chain)(\s|$)')).map(line,
         (line.contains('{{') ? line.findAll(r'\{\{.*?\}\}', 100).join(' ') : line)
           .findAll(r'[=\s"`\x27][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()%-]{1,200}(/[\w.@$(%-])?', 3)
           .map(found, found.findAll(r'[\w.$].*', 1)[0])

@@ -151,6 +151,7 @@ function requestsOf(
 ): Pick<Source, 'name' | 'request'>[] {
   const isUsed = (name: string) => uses.some((use) => overlaps(name, use.inVolume ?? use.name));
   const rendered = (file: PlannedFile, isVariable: boolean) => {
+    if (isCaField(file)) return [];
     const output = findOutput(outputs, { name: file.path, isVariable });
     if (output === undefined || output.error instanceof NoEngineError) return [];
     const read = output.sources.map(({ request }) => request);
@@ -168,10 +169,15 @@ function requestsOf(
     if (source.kind !== 'volume') return isUsed(`secrets/${path}`) ? rendered(file, false) : [];
     // A volume is rendered as a whole, so only the plan says which of its files makes which request.
     return source.files
-      .filter((one) => isUsed(one.path))
+      .filter((one) => isUsed(one.path) && !isCaField(one))
       .flatMap(possibleRequests)
       .map((request) => ({ name: `volume ${source.name}`, request }));
   });
+}
+
+/** A certificate's CA outlasts the certificate. */
+function isCaField({ source }: PlannedFile): boolean {
+  return source.kind === 'secret' && ['issuing_ca', 'ca_chain'].includes(source.field ?? '');
 }
 
 /** A name that ends with a slash stands for all names that begin with it. */

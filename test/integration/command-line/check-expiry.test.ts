@@ -79,6 +79,7 @@ for (const source of [
   './db#password',
   'old/creds/web#password',
   'pki/cert/ca#certificate',
+  'pki/issue/web#issuing_ca common_name=a.test',
   'eu/pki/issuer/default/json#certificate',
   'eu/ssh/config/ca#public_key',
   'eu/database/static-roles/web#username',

@@ -243,6 +243,10 @@ export const ADMITTED: Readonly<Record<string, KubeObject>> = {
     env: 'A = {{ (secret "./db").Data.data.a }} keyfile=/etc/gcp/creds/key.json',
   }),
   'a longer path that resembles a lease': web({ env: 'A = teams/creds/shop/db#a' }),
+  "a certificate's CA with subPath": web(
+    { secrets: 'ca.crt = pki/issue/web#issuing_ca common_name=web' },
+    withSubPath('ca.crt'),
+  ),
   'a lease in a Job without a sidecar': web({ ...FILE, renew: 'false' }, {}, 'Job'),
   "a static role's password that is needed only at the start, with rollouts": web({
     env: `PASSWORD = ${STATIC}#password`,
