@@ -120,7 +120,9 @@ test("injection.agentAnnotations=false removes the injector's policy and its war
   );
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
   await until('there is no warning', async () => (await warningsOf(UNSUPPORTED)) === '');
-  assert.deepEqual(await admitted(SERVED.variables), before[0]);
+  const annotated = await admitted(SERVED.variables);
+  removeNewFields(annotated.spec.initContainers[0]);
+  assert.deepEqual(annotated, before[0]);
   assert.match(
     await warningsOf(ourPod({ env: 'A' })),
     quoting('deploy/policies/pieces/malformed-lines.yaml', 'has the line', / "A"/),
