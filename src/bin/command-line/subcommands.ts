@@ -80,7 +80,10 @@ function addStatus(program: Command, choose: Choose): void {
     .option('-w, --watch', 'update continuously; with JSON output, print one line per update')
     .addOption(web.conflicts(['watch', 'output']))
     .addOption(outputOption())
-    .option('--filter <words>', 'filter pods by text, namespace:NAME, role:NAME or pod:NAME')
+    .option(
+      '--filter <words>',
+      'filter pods by text, KIND/NAME, namespace:NAME, role:NAME or pod:NAME',
+    )
     .option(
       '-n, --namespace <name>',
       "show only this namespace's pods; if the controllers run there, use them, and show all pods",

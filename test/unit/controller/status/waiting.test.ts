@@ -169,6 +169,25 @@ test('every pod that uses Vault has a state, until it is gone', async () => {
   assert.deepEqual(await states(), ['silent unchecked', 'good healthy']);
 });
 
+test('a filter takes the names that kubectl prints', () => {
+  const subjects = ['shop/web-0', 'shop/deployment/web', 'shop/migrate-x7k2p', 'deploy/cart-0'];
+  const found = (text: string) =>
+    subjects.filter((subject) => {
+      const [namespace = '', ...name] = subject.split('/');
+      return parseFilter(text)({ namespace, name: name.join('/'), role: '' });
+    });
+  for (const text of ['pod/web-0', 'Pod/web-0', 'pods/web-0', 'po/web-0', 'shop pod/web-0'])
+    assert.deepEqual(found(text), ['shop/web-0'], text);
+  for (const text of ['deployment.apps/web', 'Deployment/web', 'deploy/web'])
+    assert.deepEqual(found(text), ['shop/web-0', 'shop/deployment/web'], text);
+  for (const text of ['job.batch/migrate', 'cronjob.batch/migrate'])
+    assert.deepEqual(found(text), ['shop/migrate-x7k2p'], text);
+  for (const text of ['namespace/deploy', 'ns/deploy', 'deploy/cart-0', 'statefulset.apps/cart'])
+    assert.deepEqual(found(text), ['deploy/cart-0'], text);
+  for (const text of ['search/web-0', 'deployment.apps/shop', 'secret/web'])
+    assert.deepEqual(found(text), [], text);
+});
+
 test('a filter takes parts of names, or whole names after a key', () => {
   const matches = (text: string) =>
     parseFilter(text)({ namespace: 'shop', name: 'cart-1', role: 'Web' });
