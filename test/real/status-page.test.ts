@@ -108,10 +108,12 @@ test('at 390 px, words and numbers stay whole', async () => {
   }
 });
 
-test('the filter finds a pod by the name that the page prints', async () => {
+test('the filter finds a pod by the name that the page or kubectl prints', async () => {
   const tab = await open();
-  await tab.goto(`${url}?filter=pod:billing/refunds-1`);
-  await tab.getByRole('status').getByText('1 matching pod is stuck').waitFor();
+  for (const filter of ['pod:billing/refunds-1', 'pod/refunds-1']) {
+    await tab.goto(`${url}?filter=${filter}`);
+    await tab.getByRole('status').getByText('1 matching pod is stuck').waitFor();
+  }
   await tab.close();
 });
 
@@ -264,7 +266,7 @@ test('the answer to a filter that has just been cleared does not pass for the wh
   await tab.getByText('No matching pod is stuck').waitFor();
   await hang(tab);
   await tab.getByRole('searchbox').clear();
-  assert.match(await tab.getByRole('main').innerText(), /Loading\s+… The data below is \d+s old/);
+  assert.match(await tab.getByRole('main').innerText(), /^The data below is \d+s old\s+… Loading/);
   assert.deepEqual(await greenTexts(tab), []);
   await tab.close();
 });
@@ -282,5 +284,5 @@ test('the page has kept to its own host and its policy, which the browser enforc
 
 test('after Ctrl-C, the page says that its data is no longer current', async () => {
   demo.signal('SIGINT');
-  await page.getByText(/No current data: check that/).waitFor();
+  await page.getByText(/No current data: this page has lost its connection/).waitFor();
 });

@@ -76,7 +76,8 @@ export function statusPage(reader: Reader, vault: () => OpenBao, rolling: string
 
   test('while the port-forward hangs, the page shows the age of its data', async () => {
     forward.kill('SIGSTOP');
-    await shows(top, /No current data.*The data below is \d+s old/s);
+    const main = () => page.getByRole('main').innerText();
+    await shows(main, /The data below is \d+s old.*No current data/s);
     assert.deepEqual(await greenTexts(page), []);
     forward.kill('SIGCONT');
     await shows(top, /Vault is reachable/);

@@ -4,12 +4,18 @@ import type { AddressInfo } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
 import {
   clusterStatus,
+  NoResponseError,
   type StatusSource,
   statusAt,
 } from '../../cli/common/controllers/cluster-status.ts';
 import { type PodChoice, PortForwards } from '../../cli/status/port-forwards.ts';
 import { renderStatus, type View } from '../../cli/status/terminal.ts';
-import { CURRENT_FOR_MS } from '../../controller/status/headline.ts';
+import {
+  CURRENT_FOR_MS,
+  type Headline,
+  NO_ANSWER_YET,
+  noControllerResponds,
+} from '../../controller/status/headline.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
 import { isOfLeader, type Status } from '../../controller/status/status.ts';
 import { systemClock as clock, every, pause } from '../../shared/base/clock.ts';
@@ -26,10 +32,17 @@ export interface StatusCommand extends PodChoice {
   readonly web?: boolean;
 }
 
+interface Controllers {
+  readonly read: ReadStatus;
+  /** Describes a failure of `read`. */
+  readonly explain: (error: unknown) => Headline;
+}
+
+const CHECK_URLS =
+  'check that the controllers are running, and that --url leads to their status port';
 const WATCH_EVERY_MS = 2_000;
 /** How long a single status waits until the leader has checked the running pods. */
 const SURVEY_MS = 5_000;
-const NO_ANSWER = 'the controllers do not answer';
 const CLEAR_SCREEN = '\x1b[H\x1b[J';
 
 const { env, stdout, stderr } = process;
@@ -46,21 +59,29 @@ export async function runStatus(command: StatusCommand): Promise<never> {
   );
   const ask = clusterStatus(async () => given ?? (await forwards.openForwards()), clock);
   const read: ReadStatus = async (filter) => withChoiceInRemedies(await ask(filter), command);
+  const explain = (error: unknown) =>
+    noControllerResponds(error, given ? CHECK_URLS : forwards.remedyForSilence());
   try {
     if (stderr.isTTY) complain('Asking the controllers…\n');
     if (given === undefined) await forwards.openForwards();
     const team = given ? command.namespace : forwards.teamNamespace;
     const filter = [team && `namespace:${team}`, command.filter].filter(Boolean).join(' ');
     const show = command.web ? showPage : command.watch ? watch : printOnce;
-    await show({ ...command, filter }, read, await read(filter));
+    await show({ ...command, filter }, { read, explain }, await read(filter));
     return process.exit();
   } catch (error) {
     report(error);
+    // The other errors contain their own remedies.
+    if (error instanceof NoResponseError) complain(`→ ${explain(error).remedy}\n`);
     return process.exit(1);
   }
 }
 
-async function printOnce(command: StatusCommand, read: ReadStatus, first: Status): Promise<void> {
+async function printOnce(
+  command: StatusCommand,
+  { read }: Controllers,
+  first: Status,
+): Promise<void> {
   const endsAt = clock.now() + SURVEY_MS;
   let status = first;
   while (status.expiring.checked === null && status.expiring.gap && clock.now() < endsAt) {
@@ -73,28 +94,36 @@ async function printOnce(command: StatusCommand, read: ReadStatus, first: Status
   await new Promise((written) => stdout.write('', written));
 }
 
-async function watch(command: StatusCommand, read: ReadStatus, first: Status): Promise<void> {
+async function watch(
+  command: StatusCommand,
+  { read, explain }: Controllers,
+  first: Status,
+): Promise<void> {
   const redraws = stdout.isTTY && command.output !== 'json';
   const show = (status: Status, outdated?: View['outdated']) => {
     const text = render(status, command, outdated);
     if (command.output === 'json') print(text);
     else print(redraws ? CLEAR_SCREEN + oneScreen(text) : `${text}\n`);
   };
-  let latest = { status: first, at: clock.wallClock(), why: NO_ANSWER };
+  let latest = { status: first, at: clock.wallClock(), why: NO_ANSWER_YET };
   // A screen, unlike a log, would show the last status as if it were current.
   using _ = every(clock, 1_000, () => {
     const { status, at, why } = latest;
     const ageMs = clock.wallClock() - at;
-    if (redraws && ageMs > CURRENT_FOR_MS) show(status, { why: `No current data: ${why}`, ageMs });
+    if (redraws && ageMs > CURRENT_FOR_MS) show(status, { why, ageMs });
   });
   show(first);
   for (;;) {
     await pause(clock, WATCH_EVERY_MS);
     try {
-      latest = { status: await read(command.filter ?? ''), at: clock.wallClock(), why: NO_ANSWER };
+      latest = {
+        status: await read(command.filter ?? ''),
+        at: clock.wallClock(),
+        why: NO_ANSWER_YET,
+      };
       show(latest.status);
     } catch (error) {
-      latest.why = messageOf(error).replace(/\n +/g, '; ');
+      latest.why = explain(error);
       if (!redraws) report(error);
     }
   }
@@ -123,8 +152,8 @@ function render(
   return renderStatus(status, { isFiltered: Boolean(filter), colours, outdated });
 }
 
-async function showPage({ filter }: StatusCommand, read: ReadStatus): Promise<void> {
-  const server = statusServer(read, report);
+async function showPage({ filter }: StatusCommand, { read, explain }: Controllers): Promise<void> {
+  const server = statusServer(read, report, explain);
   using _ = await serve(server, { port: 0, address: '127.0.0.1', portKey: '--web' });
   const query = filter ? `?filter=${encodeURIComponent(filter)}` : '';
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${query}`;

@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
+import { type Advice, advise, runnable } from '../../shared/base/advice.ts';
 import type { Clock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
+import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { type StatusSource, statusAt } from '../common/controllers/cluster-status.ts';
 import {
   type ControllerChoice,
@@ -31,6 +33,7 @@ export class PortForwards implements Disposable {
   readonly #end = new AbortController();
   #finder: ControllerFinder;
   #teamNamespace: string | undefined;
+  #controllersNamespace: string | undefined;
   #updated: Promise<void> = Promise.resolve();
   #updateAt = -Infinity;
 
@@ -57,6 +60,14 @@ export class PortForwards implements Disposable {
     if ([...this.#forwards.values()].every(({ hasEnded }) => hasEnded)) await this.#updated;
     else this.#updated.catch(() => {});
     return [...this.#forwards.values()];
+  }
+
+  /** What to do if no controller responds. The command also shows whether the fault is in the way to the cluster. */
+  remedyForSilence(): Advice {
+    const namespace = this.#controllersNamespace;
+    const scope = namespace === undefined ? '--all-namespaces' : `-n ${namespace}`;
+    const listPods = runnable(`kubectl${choiceFlags(this.#choice)} get pods ${scope}`);
+    return advise`check that you can reach the cluster, and that the controllers are running, because new pods wait for them: ${listPods}`;
   }
 
   [Symbol.dispose](): void {
@@ -87,6 +98,7 @@ export class PortForwards implements Disposable {
 
   async #update(): Promise<void> {
     const pods = await this.#findControllers();
+    this.#controllersNamespace = pods[0]?.namespace;
     for (const [name, forward] of this.#forwards) {
       if (!forward.hasEnded && pods.some((pod) => pod.name === name)) continue;
       forward[Symbol.dispose]();

@@ -3,7 +3,13 @@ import * as say from '../../controller/status/describe.ts';
 import * as sayOfControllers from '../../controller/status/describe-controllers.ts';
 import * as sayOfRevisions from '../../controller/status/describe-revisions.ts';
 import * as sayOfWriters from '../../controller/status/describe-writers.ts';
-import { aged, headline, outdatedHeadline } from '../../controller/status/headline.ts';
+import {
+  aged,
+  ageOfData,
+  headline,
+  type Outdated,
+  outdatedHeadline,
+} from '../../controller/status/headline.ts';
 import type {
   ControllerStatus,
   Failures,
@@ -25,7 +31,7 @@ export interface View {
   readonly isFiltered: boolean;
   readonly colours: boolean;
   /** Set while `--watch` gets no newer status. */
-  readonly outdated?: { readonly why: string; readonly ageMs: number } | undefined;
+  readonly outdated?: Outdated | undefined;
 }
 
 /** The status as text. Sections with problems come first, and those with nothing to say are left out. */
@@ -39,7 +45,7 @@ export function renderStatus(latest: Status, { isFiltered, colours, outdated }: 
     return `${paint(COLOURS[severity], say.MARKS[severity])} ${printable(line.message)}`;
   };
   const top = outdated
-    ? outdatedHeadline(latest, { severity: 'warning', message: outdated.why }, outdated.ageMs)
+    ? outdatedHeadline(latest, isFiltered, outdated.why)
     : headline(latest, isFiltered);
   const sections = Object.entries(sectionsOf(aged(latest, outdated?.ageMs ?? 0), isFiltered));
   const blocks = sections
@@ -48,7 +54,8 @@ export function renderStatus(latest: Status, { isFiltered, colours, outdated }: 
       const shown = lines.flatMap(render);
       return shown.length === 0 ? [] : [paint('bold', title), ...shown].join('\n');
     });
-  const first = [top, top.remedy && `→ ${top.remedy}`, ...top.more].flatMap(render);
+  const age: Line = outdated && { severity: 'notice', message: ageOfData(latest, outdated.ageMs) };
+  const first = [top, top.remedy && `→ ${top.remedy}`, ...top.more, age].flatMap(render);
   return `${[first.join('\n'), ...blocks].join('\n\n')}\n`;
 }
 

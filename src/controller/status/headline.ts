@@ -1,54 +1,87 @@
 /** The lines at the top of the page and of the terminal. */
 
+import { commandsIn, type Remedy } from '../../shared/base/advice.ts';
+import { messageOf } from '../../shared/base/errors.ts';
 import { capitalized } from '../../shared/base/explanation.ts';
 import { between, type Summary } from './describe.ts';
 import { listProblems, VAULT_CHECK, vaultOutage } from './problems.ts';
-import { isOfLeader, type Status, timeText } from './status.ts';
+import { isOfLeader, type ProblemText, type Status, timeText } from './status.ts';
 
 /** An update takes up to three seconds if a controller is slow. Older data is no longer shown as current. */
 export const CURRENT_FOR_MS = 5_000;
 
-export interface Overview extends Summary {
+/** The first line, and what to do about it. */
+export interface Headline extends Summary {
   /** Only if no card or group has it. */
-  readonly remedy?: string | undefined;
+  readonly remedy?: string;
+  /** The commands in `remedy`. */
+  readonly commands?: readonly string[];
+  /** Raw errors, which the page shows only on request. */
+  readonly details?: string;
+}
+
+export interface Overview extends Headline {
   /** The other problems, the most serious first, and then what works. */
   readonly more: readonly Summary[];
 }
 
+/** Why the latest status is not current, and how old it is. */
+export interface Outdated {
+  readonly why: Headline;
+  readonly ageMs: number;
+}
+
+export const NO_ANSWER_YET: Headline = {
+  severity: 'warning',
+  message: 'No current data: waiting for an answer',
+};
+
+/** This is a problem and not a warning, because no new pod gets its credential if the controllers are down. */
+export function noControllerResponds(error: unknown, remedy: Remedy): Headline {
+  const message = 'No controller responds';
+  return { severity: 'problem', message, ...inFields(remedy), details: messageOf(error) };
+}
+
 /** The one thing to know first. */
 export function headline(status: Status, isFiltered: boolean): Overview {
-  const pod = isFiltered ? 'matching pod' : 'pod';
-  const problems = listProblems(status, pod).map((one) => ({
-    ...one,
-    message: capitalized(one.message),
-  }));
-  const [first, ...others] = problems;
+  const [first, ...others] = problemLines(status, isFiltered);
   const matchesNothing = isFiltered && isOfLeader(status) && listsNothing(status);
   const unmatched = matchesNothing ? [nothingMatches(status)] : [];
-  if (first === undefined) {
-    const summary = unmatched[0] ?? { severity: 'ok', message: `No ${pod} is stuck` };
-    return { ...summary, more: whatWorks(status) };
-  }
-  const { severity, message, remedy, reason } = first;
-  const more = [...others, ...unmatched, ...whatWorks(status)];
-  return {
-    severity,
-    message,
-    more,
-    ...(WITHOUT_SECTION.has(reason) && { remedy: String(remedy) }),
-  };
+  if (first) return { ...first, more: [...others, ...unmatched, ...whatWorks(status)] };
+  const summary = unmatched[0] ?? { severity: 'ok', message: `No ${podWord(isFiltered)} is stuck` };
+  return { ...summary, more: whatWorks(status) };
+}
+
+/** Replaces the headline of old data. Its problems stay, but it can no longer say that something works. */
+export function outdatedHeadline(status: Status, isFiltered: boolean, why: Headline): Overview {
+  const problems = problemLines(status, isFiltered);
+  const [first, ...others] = problems;
+  // An outage often delays the answers too, and its remedy is shown only while it comes first.
+  const isOutage = first?.severity === 'problem' && first.remedy !== undefined;
+  if (isOutage && why.severity !== 'problem') return { ...first, more: [why, ...others] };
+  return { ...why, more: problems };
+}
+
+export function ageOfData(status: Status, ageMs: number): string {
+  return `The data below is ${between(status.time, aged(status, ageMs).time)} old`;
 }
 
 const WITHOUT_SECTION = new Set(['vault-outage', 'no-leader', 'leader-unreachable', 'standby']);
 
-/** Replaces the headline of old data. Its problems stay, but it can no longer say that something works. */
-export function outdatedHeadline(status: Status, why: Summary, ageMs: number): Overview {
-  const age = `The data below is ${between(status.time, aged(status, ageMs).time)} old`;
-  const problems = listProblems(status).map(({ severity, message }) => ({
+function problemLines(status: Status, isFiltered: boolean): Headline[] {
+  return listProblems(status, podWord(isFiltered)).map(({ severity, message, remedy, reason }) => ({
     severity,
     message: capitalized(message),
+    ...(WITHOUT_SECTION.has(reason) && inFields(remedy)),
   }));
-  return { ...why, more: [{ severity: 'notice', message: age }, ...problems] };
+}
+
+function podWord(isFiltered: boolean): string {
+  return isFiltered ? 'matching pod' : 'pod';
+}
+
+function inFields(remedy: Remedy): Pick<ProblemText, 'remedy' | 'commands'> {
+  return { remedy: String(remedy), commands: commandsIn(remedy) };
 }
 
 /** Every age in a status counts from its `time`. */
@@ -60,10 +93,11 @@ function whatWorks(status: Status): Summary[] {
   const { source, controllers, waiting } = status;
   if (!isOfLeader(status)) return [];
   const checks = controllers.find(({ pod }) => pod === source)?.checks ?? [];
-  // Pods notice an outage some seconds before the leader is sure of it.
+  // The leader's requests fail some seconds before it is sure of an outage. Those failures and a sealed Vault have no
+  // topic, so their group's id is just the reason. A pod that can't reach Vault has a topic, and casts no doubt.
   const isInDoubt =
     checks.some(({ name, problem }) => name === VAULT_CHECK && problem !== null) ||
-    waiting.groups.some(({ reason }) => reason === 'vault-unavailable');
+    waiting.groups.some(({ id }) => id === 'vault-unavailable');
   if (isInDoubt || vaultOutage(status)) return [];
   return [{ severity: 'ok', message: `Vault is reachable, and the leader is ${source}` }];
 }

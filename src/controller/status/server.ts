@@ -1,12 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { messageOf } from '../../shared/base/errors.ts';
-import {
-  plainTextAnswer,
-  SERVER_LIMITS,
-  type TextAnswer,
-  textHandler,
-} from '../../shared/telemetry/http-server.ts';
+import { SERVER_LIMITS, type TextAnswer, textHandler } from '../../shared/telemetry/http-server.ts';
+import type { Headline } from './headline.ts';
 import type { Status } from './status.ts';
 
 /** @throws Error that says why there is no status, and what to do */
@@ -37,15 +33,22 @@ const POLICY = [
   "require-trusted-types-for 'script'",
 ].join('; ');
 
-/** Serves the page and its data, in a controller or on a laptop. It has no login, so it must listen on loopback. */
-export function statusServer(read: ReadStatus, onFault: (error: unknown) => void): Server {
+/**
+ * Serves the page and its data, in a controller or on a laptop. It has no login, so it must listen on loopback.
+ * @param explain what the page shows first if `read` fails
+ */
+export function statusServer(
+  read: ReadStatus,
+  onFault: (error: unknown) => void,
+  explain: (error: unknown) => Headline = noData,
+): Server {
   const routes = {
     '/': () => ok('text/html', PAGE),
     '/page.js': async () => ok('text/javascript', await readFile(SCRIPT, 'utf8')),
     '/status.json': (query: URLSearchParams) =>
       read(query.get('filter') ?? '').then(
-        (status) => ok('application/json', JSON.stringify(status)),
-        (error: unknown) => plainTextAnswer(503, messageOf(error)),
+        (status) => json(status),
+        (error: unknown) => ({ ...json(explain(error)), status: 503 }),
       ),
   };
   const handle = textHandler(routes, onFault);
@@ -60,6 +63,14 @@ export function statusServer(read: ReadStatus, onFault: (error: unknown) => void
 /** A website can point its own name at 127.0.0.1, and would then be allowed to read the answers (DNS rebinding). */
 function namesLoopback({ headers }: IncomingMessage): boolean {
   return /^(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?$/i.test(headers.host ?? '');
+}
+
+function noData(error: unknown): Headline {
+  return { severity: 'warning', message: `No current data: ${messageOf(error)}` };
+}
+
+function json(value: Status | Headline): TextAnswer {
+  return ok('application/json', JSON.stringify(value));
 }
 
 function ok(type: string, text: string): TextAnswer {

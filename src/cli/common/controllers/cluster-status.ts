@@ -21,7 +21,9 @@ export interface StatusSource {
   readonly read: ReadStatus;
 }
 
-/** How long the others may take once the leader has answered. */
+export class NoResponseError extends Error {}
+
+/** How long the others may take once the leader has answered, or every controller that answered the last time. */
 const STRAGGLER_MS = 1_000;
 
 /** Asks all controllers, so that the status follows the leader and keeps the deliveries of one that has died. */
@@ -30,14 +32,15 @@ export function clusterStatus(
   clock: Clock,
 ): ReadStatus {
   let deliveries: DeliveredPod[] = [];
+  const failing = new Set<string>();
   return async (filter) => {
-    const { answers, silent } = await askAll(await find(), filter, clock);
+    const { answers, silent } = await askAll(await find(), filter, failing, clock);
     // A leader that was paused may not know yet that it has been replaced.
     const leaders = answers.filter(isOfLeader).sort(latestFirst((one) => one.leader?.since ?? ''));
     const main = leaders[0] ?? answers[0];
     if (main === undefined) {
       const lines = silent.map(({ pod, unreachable }) => `${pod}: ${unreachable}`);
-      throw new Error(['no controller responded', ...lines].join('\n  '));
+      throw new NoResponseError(['no controller responded', ...lines].join('\n  '));
     }
     const own = answers.flatMap((one) => one.controllers.filter(({ pod }) => pod === one.source));
     // A controller's status port may be taken or blocked, while the leader can still read its health checks.
@@ -55,22 +58,36 @@ export function clusterStatus(
   };
 }
 
-async function askAll(sources: readonly StatusSource[], filter: string, clock: Clock) {
+/**
+ * Any controller may be the leader, so a slow one is waited for. But if each request waited for one that hangs, the
+ * answers of the others would always be old on arrival.
+ * @param failing the names of those whose last request has failed. It is updated here, also by a late answer.
+ */
+async function askAll(
+  sources: readonly StatusSource[],
+  filter: string,
+  failing: Set<string>,
+  clock: Clock,
+) {
   const answers: Status[] = [];
   const reasons = new Map(sources.map((source) => [source, 'it is slow to answer']));
-  const leader = Promise.withResolvers<void>();
+  const expected = new Set(sources.filter(({ name }) => !failing.has(name)));
+  const enough = Promise.withResolvers<void>();
   const asked = sources.map(async (source) => {
     try {
       const status = await source.read(filter);
+      failing.delete(source.name);
       source.name = status.source;
       answers.push(status);
       reasons.delete(source);
-      if (isOfLeader(status)) leader.resolve();
     } catch (error) {
+      failing.add(source.name);
       reasons.set(source, messageOf(error));
     }
+    expected.delete(source);
+    if (answers.some(isOfLeader) || (answers.length > 0 && expected.size === 0)) enough.resolve();
   });
-  await Promise.race([Promise.all(asked), leader.promise.then(() => pause(clock, STRAGGLER_MS))]);
+  await Promise.race([Promise.all(asked), enough.promise.then(() => pause(clock, STRAGGLER_MS))]);
   const silent = [...reasons].map(([{ name }, why]) => unreachable(name, why));
   return { answers, silent };
 }

@@ -2,14 +2,23 @@
 import { render, type VNode } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { MARKS } from '../describe.ts';
-import { aged, headline, type Overview, outdatedHeadline } from '../headline.ts';
+import { aged, ageOfData, headline, type Overview, outdatedHeadline } from '../headline.ts';
 import { isOfLeader, type Status } from '../status.ts';
 import { Controllers } from './controllers.tsx';
 import { Deliveries } from './deliveries.tsx';
 import { OldestChecks } from './oldest-checks.tsx';
 import style from './page.css';
 import { Revisions, Rotations } from './revisions.tsx';
-import { FailureList, Lines, Mark, RolloutList, Running, Waiting } from './sections.tsx';
+import {
+  FailureList,
+  IsOutdated,
+  Lines,
+  Mark,
+  Remedy,
+  RolloutList,
+  Running,
+  Waiting,
+} from './sections.tsx';
 import { useStatus } from './use-status.ts';
 import { WriterList } from './writers.tsx';
 
@@ -21,7 +30,7 @@ function Page(): VNode {
   const top: Overview = !answer
     ? { severity: 'notice', message: 'Loading', more: [], ...outdated }
     : outdated
-      ? outdatedHeadline(answer.status, outdated, ageMs)
+      ? outdatedHeadline(answer.status, isFiltered, outdated)
       : headline(answer.status, isFiltered);
   useLayoutEffect(() => {
     document.title = `${MARKS[top.severity]} ${top.message} · kubernetes-vault`;
@@ -39,22 +48,39 @@ function Page(): VNode {
         </button>
       </header>
       <main class={outdated ? 'outdated' : ''}>
-        <div class={`headline ${top.severity}`}>
-          <p role="status">
-            <Mark severity={top.severity} /> {top.message}
-          </p>
-          {top.remedy && (
-            <p>
-              <strong>What to do:</strong> {top.remedy}
-            </p>
+        <IsOutdated value={outdated !== undefined}>
+          {answer && outdated && (
+            <p class={`age ${outdated.severity}`}>{ageOfData(answer.status, ageMs)}</p>
           )}
-          <Lines lines={top.more} />
-        </div>
-        {answer && (
-          <Sections status={aged(answer.status, outdated ? ageMs : 0)} isFiltered={isFiltered} />
-        )}
+          <Top {...top} />
+          {answer && (
+            <Sections status={aged(answer.status, outdated ? ageMs : 0)} isFiltered={isFiltered} />
+          )}
+        </IsOutdated>
       </main>
     </>
+  );
+}
+
+function Top({ severity, message, remedy, commands = [], details, more }: Overview): VNode {
+  return (
+    <div class={`headline ${severity}`}>
+      <p role="status">
+        <Mark severity={severity} /> {message}
+      </p>
+      {remedy && (
+        <p>
+          <strong>What to do:</strong> <Remedy remedy={remedy} commands={commands} />
+        </p>
+      )}
+      {details && (
+        <details>
+          <summary>Errors</summary>
+          {details}
+        </details>
+      )}
+      <Lines lines={more} />
+    </div>
   );
 }
 
@@ -74,7 +100,7 @@ function FilterBox({ filter, onChange }: { filter: string; onChange(to: string):
 function Sections({ status, isFiltered }: { status: Status; isFiltered: boolean }): VNode {
   const isLeader = isOfLeader(status);
   return (
-    <>
+    <div class="sections">
       <div>
         {isLeader && <Waiting status={status} />}
         {isLeader && <Running status={status} isFiltered={isFiltered} />}
@@ -89,7 +115,7 @@ function Sections({ status, isFiltered }: { status: Status; isFiltered: boolean 
         {isLeader && <FailureList status={status} />}
       </div>
       <Controllers status={status} />
-    </>
+    </div>
   );
 }
 

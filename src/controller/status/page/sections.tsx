@@ -1,4 +1,5 @@
-import type { ComponentChildren, VNode } from 'preact';
+import { type ComponentChildren, createContext, type VNode } from 'preact';
+import { useContext } from 'preact/hooks';
 import { capitalized } from '../../../shared/base/explanation.ts';
 import * as say from '../describe.ts';
 import type { ProblemText, Status } from '../status.ts';
@@ -26,7 +27,12 @@ export function Section(props: {
   );
 }
 
-export function Mark({ severity }: Pick<say.Summary, 'severity'>): VNode {
+export const IsOutdated = createContext(false);
+
+/** Old data can't say that something works, so it gets no tick. */
+export function Mark(props: Pick<say.Summary, 'severity'>): VNode {
+  const isOutdated = useContext(IsOutdated);
+  const severity = isOutdated && props.severity === 'ok' ? 'notice' : props.severity;
   return (
     <span class={`mark ${severity}`} role="img" aria-label={severity}>
       {say.MARKS[severity]}

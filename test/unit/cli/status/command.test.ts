@@ -4,8 +4,9 @@ import { clusterStatus } from '../../../../src/cli/common/controllers/cluster-st
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { askSidecar } from '../../../../src/controller/freshness/ask-sidecar.ts';
 import { peerHealth } from '../../../../src/controller/status/collect/controllers.ts';
+import { NO_ANSWER_YET, noControllerResponds } from '../../../../src/controller/status/headline.ts';
 import { type Status, unreachable } from '../../../../src/controller/status/status.ts';
-import { systemClock } from '../../../../src/shared/base/clock.ts';
+import { pause, systemClock } from '../../../../src/shared/base/clock.ts';
 import { startHealthServer } from '../../../../src/shared/telemetry/health.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { tcpPeer } from '../../../support/servers/tls-peer.ts';
@@ -48,6 +49,30 @@ test('a controller that hangs delays the status by a second', async () => {
   const { read, clock } = cluster({ a: aStatus('a'), b: new Promise(() => {}) });
   const [status] = await Promise.all([read(''), clock.advanceAsync(1_000)]);
   assert.match(text(status), /^! The standby b does not answer/);
+});
+
+test('without a leader, a controller that hangs is waited for once, and again after it has answered', async () => {
+  const clock = virtualClock();
+  const leaderless = aStatus('a', 'a', { leader: null });
+  let answer: Status | undefined;
+  const slow = async () => {
+    await pause(clock, 5_000);
+    return answer ?? assert.fail('timed out');
+  };
+  const sources = [
+    { name: 'a', read: async () => leaderless },
+    { name: 'b', read: slow },
+  ];
+  const read = clusterStatus(async () => sources, clock);
+  const timed = async () => {
+    const start = clock.now();
+    const asked = read('').then(({ source }) => `${source} after ${clock.now() - start}`);
+    await clock.advanceAsync(5_000);
+    return await asked;
+  };
+  assert.deepEqual([await timed(), await timed()], ['a after 5000', 'a after 1000']);
+  answer = aStatus('b');
+  assert.deepEqual([await timed(), await timed()], ['a after 1000', 'b after 5000']);
 });
 
 test('a quiet cluster takes a few lines', () => {
@@ -154,8 +179,28 @@ test('an outage of Vault comes before the pods that are stuck, and no controller
 });
 
 test('a status that --watch cannot update shows its age, and no tick', () => {
-  const outdated = { why: 'No current data', ageMs: 90_000 };
+  const outdated = { why: NO_ANSWER_YET, ageMs: 90_000 };
   const printed = renderStatus(aStatus('a'), { isFiltered: false, colours: false, outdated });
-  assert.match(printed, /^! No current data\n… The data below is 1m30s old\n/);
+  assert.match(printed, /^! No current data.*\n… The data below is 1m30s old\n/);
   assert.doesNotMatch(printed, /✓/);
+});
+
+test('an old status keeps its outage first, with the remedy, and says that it is filtered', () => {
+  const outdated = { why: NO_ANSWER_YET, ageMs: 9_000 };
+  assert.match(
+    renderStatus(duringOutage(), { isFiltered: true, colours: false, outdated }),
+    /^✗ The leader cannot use Vault.*\n {2}→ unseal it\n! No current data.*\n✗ 1 matching pod is stuck\n… The data below is 9s old\n/,
+  );
+});
+
+test('if no controller responds, that comes first, with what to do', () => {
+  const why = noControllerResponds(new Error('refused'), 'look at them');
+  assert.match(
+    renderStatus(duringOutage(), {
+      isFiltered: false,
+      colours: false,
+      outdated: { why, ageMs: 1 },
+    }),
+    /^✗ No controller responds.*\n {2}→ look at them\n✗ The leader cannot use Vault/,
+  );
 });

@@ -6,6 +6,7 @@ import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { History } from '../../../../src/controller/status/collect/history.ts';
 import { PodIndex } from '../../../../src/controller/status/collect/pod-index.ts';
 import { resolutionOf } from '../../../../src/controller/status/describe.ts';
+import { headline } from '../../../../src/controller/status/headline.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { inSentences } from '../../../../src/shared/base/explanation.ts';
 import { WHOM_TO_ASK } from '../../../../src/shared/base/whom-to-ask.ts';
@@ -13,6 +14,7 @@ import { aPod, manyPods } from '../../../support/delivery/pods.ts';
 import { answered, leading, type Rig } from '../../../support/delivery/rig.ts';
 import { namedRole } from '../../../support/delivery/roles.ts';
 import { listWaiting } from '../../../support/delivery/waiting.ts';
+import { aStatus } from '../../../support/status.ts';
 
 const WEB = aPod();
 const ALL = parseFilter('');
@@ -186,6 +188,18 @@ test('a filter takes the names that kubectl prints', () => {
     assert.deepEqual(found(text), ['deploy/cart-0'], text);
   for (const text of ['search/web-0', 'deployment.apps/shop', 'secret/web'])
     assert.deepEqual(found(text), [], text);
+});
+
+test("the line about Vault stays if a pod can't reach Vault, but not if the leader can't", async () => {
+  const lines = (rig: Rig) =>
+    headline(aStatus('a', 'a', { waiting: waiting(rig) }), false).more.map((it) => it.message);
+  const cutOff = await leading([WEB.ended(1).saying('vault-unavailable', 'no answer from Vault')]);
+  assert.deepEqual(causes(cutOff), ['problem vault-unavailable 1']);
+  assert.deepEqual(lines(cutOff), ['Vault is reachable, and the leader is a']);
+  const failing = await leading([WEB]);
+  await failing.mintFails(WEB, 'unreachable');
+  assert.match(causes(failing).join(), /vault-unavailable/);
+  assert.deepEqual(lines(failing), []);
 });
 
 test('a filter takes parts of names, or whole names after a key', () => {
