@@ -84,13 +84,14 @@ export async function startController(
   const podsCheck = { name: 'pods', state: () => pods.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
   const parts = { vault, delivery, freshness, rollouts, election, roster, fitness, memory };
-  const shown = { checks, chains, oldestChecks, history, obsoletePods, podIndex: new PodIndex() };
+  const podIndex = new PodIndex({ setup: settings.namespaceRoles });
+  const shown = { checks, chains, oldestChecks, history, obsoletePods, podIndex };
   starting.use(await serveStatus({ ...context, ...parts, ...shown }));
   starting.use(await serveReversePort(context, reverse));
 
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {
-    for (const worker of [injection.initImages, ...workers, shown.podIndex]) worker?.take(event);
+    for (const worker of [injection.initImages, ...workers, podIndex]) worker?.take(event);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
   starting.use(watchPods(context, pods, onPodEvent));

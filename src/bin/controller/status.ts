@@ -98,9 +98,9 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const running = listRunning(findings, isLeader, rollouts?.hasCheckedAll());
     const listed = waitingUids.union(new Set(findings?.podsWithProblems.map(({ pod }) => pod.uid)));
     const checks = { clock, isChecked: (uid: string) => freshness.isChecked(uid) };
-    const otherPods = isLeader && (await podIndex.others(filter, listed, checks));
+    const fromIndex = isLeader && (await podIndex.list(filter, listed, checks));
     // A pod that lacks our init container waits, even if it runs.
-    const phaseOf = (uid: string) => (waitingUids.has(uid) ? 'starting' : podIndex.phaseOf(uid));
+    const stateOf = (uid: string) => (waitingUids.has(uid) ? 'waiting' : podIndex.stateOf(uid));
     const workloads = rollouts && (rollouts.workloads() ?? []);
     const now = clock.wallClock();
     return {
@@ -111,7 +111,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       waiting: waiting.result(),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
-      ...(otherPods && { otherPods }),
+      ...fromIndex,
       writers: listWriterStatuses(freshness.writers(), filter, isLeader, findings?.servedSecrets),
       ...(workloads && {
         rollouts: groupWorkloads(workloads, filter, setup),
@@ -121,7 +121,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       oldestChecks: listOldestChecks(deps.oldestChecks(), now),
       deliveries: history.deliveries(filter),
       lateDeliveries: history.lateDeliveries(filter),
-      failures: history.failures(filter, phaseOf),
+      failures: history.failures(filter, stateOf),
     };
   };
 }

@@ -63,6 +63,7 @@ function sectionsOf(status: Status, isFiltered: boolean): Record<string, Line[]>
   const { expiring, failures, controllers, rotations, oldestChecks, time } = status;
   return {
     'Waiting pods': groupLines(say.waitingGroups(status), { advisesOnNotices: false }),
+    'Failed pods': groupLines(say.failedGroups(status), { advisesOnNotices: false }),
     'Running pods': [
       ...groupLines(say.runningGroups(status), { advisesOnNotices: true }),
       ...say.otherPods(status, isFiltered),

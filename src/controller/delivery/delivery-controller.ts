@@ -70,6 +70,7 @@ export class DeliveryController {
       case 'sync-finished':
         for (const uid of this.#notYetRelisted) this.#podDeleted(uid);
         return this.#notYetRelisted.clear();
+      case 'failed-earlier':
       case 'pending-listed':
         return;
     }

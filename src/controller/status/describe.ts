@@ -10,7 +10,7 @@ import {
   MAX_FAILURE_ROWS,
   POD_STATES,
   type PodGroup,
-  type PodState,
+  type ShownState,
   type Status,
 } from './status.ts';
 
@@ -54,6 +54,12 @@ export function waitingGroups({ waiting, time }: Status): ShownGroups {
   return { ...waiting, groups };
 }
 
+export function failedGroups({ failed, time }: Status): ShownGroups {
+  const { groups = [], omittedGroups = 0 } = failed ?? {};
+  const when = (end: string) => `failed ${between(end, time)} ago`;
+  return { groups: groups.map((group) => ({ ...group, when })), omittedGroups };
+}
+
 /** All that is known about the secrets of running pods, the most severe first. */
 export function runningGroups({ stale, expiring, time: now }: Status): ShownGroups {
   const sinceOrIn = (time: string) =>
@@ -81,7 +87,7 @@ export function rolloutQueue({ rollouts }: Status): string | undefined {
   return `${waiting}. rollouts.maxConcurrent limits how many one change updates at once.`;
 }
 
-const POD_SUMMARIES: Readonly<Record<PodState, Summary & { readonly many: string }>> = {
+const POD_SUMMARIES: Readonly<Record<ShownState, Summary & { readonly many: string }>> = {
   starting: { severity: 'notice', message: 'is starting', many: 'are starting' },
   unchecked: {
     severity: 'notice',
@@ -89,11 +95,13 @@ const POD_SUMMARIES: Readonly<Record<PodState, Summary & { readonly many: string
     many: 'have started, but the leader has not checked their secrets',
   },
   healthy: { severity: 'ok', message: 'has its secrets', many: 'have their secrets' },
-  ended: {
+  failed: {
     severity: 'notice',
-    message: 'has ended or is terminating',
-    many: 'have ended or are terminating',
+    message: 'has failed, but not while fetching its secrets',
+    many: 'have failed, but not while fetching their secrets',
   },
+  terminating: { severity: 'notice', message: 'is terminating', many: 'are terminating' },
+  ended: { severity: 'notice', message: 'has finished', many: 'have finished' },
 };
 
 /** Names the pods without a problem if the filter leaves only a few, and otherwise counts them. */

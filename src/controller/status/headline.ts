@@ -110,7 +110,16 @@ function nothingMatches({ otherPods }: Status): Summary {
 
 function listsNothing(status: Status): boolean {
   const { waiting, expiring, stale, writers, rollouts, revisions, rotations } = status;
-  const counted = [waiting, expiring, stale, writers, rollouts, revisions, rotations];
+  const counted = [
+    waiting,
+    status.failed,
+    expiring,
+    stale,
+    writers,
+    rollouts,
+    revisions,
+    rotations,
+  ];
   const listed = [status.otherPods?.pods, status.deliveries, status.failures];
   return !counted.some((list) => list?.count) && !listed.some((list) => list?.length);
 }

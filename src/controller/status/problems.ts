@@ -102,7 +102,7 @@ export function controllerProblems(
 export const VAULT_CHECK = 'vault-token';
 
 /** What has happened comes before what soon will. */
-function podProblems({ waiting, stale, expiring }: Status, pod: string): StatusProblem[] {
+function podProblems({ waiting, failed, stale, expiring }: Status, pod: string): StatusProblem[] {
   const have = (count: number) => counted(count, `${pod} has`, `${pod}s have`);
   const lacking = waiting.groups.filter(({ lacksContainer }) => lacksContainer);
   const others = waiting.groups.filter(({ lacksContainer }) => !lacksContainer);
@@ -117,6 +117,11 @@ function podProblems({ waiting, stale, expiring }: Status, pod: string): StatusP
       `${have(sizeOf(lacking))} no init container to fetch secrets`,
     ),
     ...summed('broken', only('problem', stale.groups), broken),
+    ...summed(
+      'failed',
+      failed?.groups ?? [],
+      `${have(failed?.count ?? 0)} failed without getting secrets`,
+    ),
     ...summed('expiring', expiring.groups, expired),
     ...summed(
       'stale',

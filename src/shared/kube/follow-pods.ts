@@ -37,7 +37,7 @@ interface Deps extends Timing {
 
 /** Pending pods are listed first, because they may be waiting for a credential. */
 const PENDING = 'status.phase=Pending';
-const REST = 'status.phase!=Pending,status.phase!=Succeeded,status.phase!=Failed';
+const REST = 'status.phase!=Pending,status.phase!=Succeeded';
 const PAGE_LIMIT = 500;
 const RETRY: RetryPolicy = {
   backoff: { baseMs: 200, capMs: 5_000 },
@@ -253,7 +253,7 @@ class PodFollower {
   #emitListed(sync: Sync, facts: PodFacts): void {
     if (sync.seenByWatch?.has(facts.uid)) return;
     sync.listed += 1;
-    this.#emit(sync, { kind: 'pod', facts });
+    this.#emit(sync, { kind: facts.phase === 'Failed' ? 'failed-earlier' : 'pod', facts });
   }
 
   #emitWatched(sync: Sync, { type, version, object: facts }: WatchEvent<PodFacts>): void {

@@ -33,11 +33,16 @@ export interface InitFailure extends Failure {
 /** The state of the init container that the pod's annotation names. */
 export type InitContainerState =
   /** The annotation is missing, or the pod has no init container of that name. */
-  | { readonly kind: 'absent' }
-  /** Not started yet, or, with `hasRun`, between two restarts. */
-  | { readonly kind: 'waiting'; readonly hasRun?: true; readonly declaredPorts: readonly number[] }
-  | RunningContainer
-  | EndedContainer;
+  { readonly kind: 'absent' } | WaitingContainer | RunningContainer | EndedContainer;
+
+/** Not started yet, or, with `hasRun`, between two restarts. */
+interface WaitingContainer {
+  readonly kind: 'waiting';
+  readonly hasRun?: true;
+  /** The last exit code, if the kubelet delays the restart (CrashLoopBackOff). */
+  readonly backsOffAfter?: number;
+  readonly declaredPorts: readonly number[];
+}
 
 interface EndedContainer {
   readonly kind: 'ended';
@@ -144,7 +149,8 @@ export function decodeInit(named: string | undefined, spec: PodSpec, status: Pod
 function asRestartOf(first: EndedContainer, sidecar: InitFacts): InitFacts {
   const { initState } = sidecar;
   if (!('start' in initState)) {
-    return sidecar.failure === undefined ? { ...sidecar, initState: first } : sidecar;
+    const isFailing = sidecar.failure !== undefined || 'backsOffAfter' in initState;
+    return isFailing ? sidecar : { ...sidecar, initState: first };
   }
   const restartCount = first.start.restartCount + 1 + initState.start.restartCount;
   const start = { ...initState.start, restartCount };
@@ -224,12 +230,16 @@ function containerFacts(
       isStartDoubtful: isSidecar && isStartDoubtful(status, podStatus),
     };
   }
-  if (!terminated)
+  if (!terminated) {
+    const last = status.lastState?.terminated;
+    const backsOff = last && status.state?.waiting?.reason === 'CrashLoopBackOff';
     return {
       kind: 'waiting',
       declaredPorts,
-      ...(status.lastState?.terminated && { hasRun: true }),
+      ...(last && { hasRun: true }),
+      ...(backsOff && { backsOffAfter: last.exitCode }),
     };
+  }
   const start = { containerId: terminated.containerID || containerId, restartCount, startedAt };
   return { kind: 'ended', start, exitCode: terminated.exitCode, declaredPorts };
 }

@@ -78,7 +78,7 @@ export function decodeOurContainer({
     address: AGENT_ADDRESS in annotations ? undefined : variable(container, 'VAULT_ADDR'),
     createdAt: time(metadata.creationTimestamp) ?? 0,
     isInjected: name === INJECTED_NAME && !isDeclared(metadata),
-    blocksApp: status.phase === 'Pending' && !hasAppRun,
+    blocksApp: (status.phase === 'Pending' || status.phase === 'Failed') && !hasAppRun,
     ...faultOf(own ?? {}, hasAppRun),
   };
 }

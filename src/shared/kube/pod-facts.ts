@@ -2,6 +2,7 @@ import { time } from '../base/json.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
 import type { ObjectMeta, Pod, PodStatus } from '../wire/kubernetes.ts';
 import { unservedSecretPrefix } from '../wire/policy-protocol.ts';
+import { allStatuses } from './containers.ts';
 import { decodeInit, type InitFacts, isStartedSidecar, settingIn } from './init-facts.ts';
 import { type VariablesOnNode, variablesOnNode } from './kubelet-versions.ts';
 import { decodeOurContainer, type OurContainer } from './our-container.ts';
@@ -20,6 +21,8 @@ export interface PodFacts extends InitFacts {
   readonly vaultRole?: string;
   readonly initPort: string | undefined;
   readonly phase: string;
+  /** Only in the phase Failed: when its last container ended, in milliseconds since the Unix epoch. */
+  readonly failedAt?: number;
   readonly ips: readonly string[];
   readonly deleting: boolean;
   readonly hostNetwork: boolean;
@@ -86,6 +89,7 @@ export function decodePod(json: Pod): PodFacts | undefined {
     ...(vaultRole !== undefined && { vaultRole }),
     initPort: settingIn(annotations[ANNOTATION.initPort]),
     phase: status.phase || 'Unknown',
+    ...(status.phase === 'Failed' && { failedAt: endOf(metadata, status) }),
     ips: ips(status),
     deleting: Boolean(metadata.deletionTimestamp),
     hostNetwork: spec.hostNetwork === true,
@@ -98,6 +102,12 @@ export function decodePod(json: Pod): PodFacts | undefined {
     ...(outlastsCorrection(init, metadata) && { outlastsCorrection: true }),
     ...warningsOf(metadata, unserved ? unserved.reference?.secret : undefined),
   };
+}
+
+/** A pod can fail before any container has run, so its creation is the lower limit. */
+function endOf({ creationTimestamp }: ObjectMeta, status: PodStatus): number {
+  const ends = allStatuses(status).map(({ state }) => time(state?.terminated?.finishedAt) ?? 0);
+  return ends.reduce((a, b) => Math.max(a, b), time(creationTimestamp) ?? 0);
 }
 
 function outlastsCorrection({ failure }: InitFacts, { ownerReferences }: ObjectMeta): boolean {
@@ -135,6 +145,8 @@ export type PodEvent =
   | { readonly kind: 'sync-started' }
   /** The current state of a pod that was listed, added or changed. */
   | { readonly kind: 'pod'; readonly facts: PodFacts }
+  /** A list has found a pod in the phase Failed. That may have happened long ago, so it is only to be shown, and no reason to act. */
+  | { readonly kind: 'failed-earlier'; readonly facts: PodFacts }
   /** A pod was deleted. It may never have been reported before. */
   | { readonly kind: 'gone'; readonly uid: string }
   /** All pods in phase Pending, which may be waiting for a credential, have been reported. */

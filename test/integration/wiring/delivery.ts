@@ -4,9 +4,11 @@ import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { idle } from '../../support/installation/image.ts';
 import type { PodWish } from '../../support/installation/installation.ts';
 import { exchanging } from '../../support/installation/receiver.ts';
-import type { PodBuilder } from '../../support/kube/pods.ts';
+import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
 import {
+  create,
   home,
+  list,
   MERGE,
   OLD_KUBELET,
   plane,
@@ -90,6 +92,23 @@ test('a refused pod counts as one failure, although each new term reports it', a
   await home.pod({ role: 'unlisted', image: idle });
   await advanceSeconds(1);
   assert.deepEqual(await counts(), [2]);
+});
+
+test('a pod that failed before the controller started is shown with its cause, and causes no alert or Event', async () => {
+  const job = aPod({ name: 'job', namespace: 'shop' }).annotated('web').withInitRunning();
+  await create(job.withInitEnded(1, 'secret-missing: no secret/shop/gone').failed().build());
+  await using leader = await localLeader(home);
+  const group = await advanceUntil(
+    'the pod is listed',
+    async () => (await leader.status()).failed?.groups[0],
+  );
+  assert.partialDeepStrictEqual(group, { reason: 'secret-missing', pods: [{ name: 'job' }] });
+  assert.equal((await leader.status()).waiting.count, 0);
+  assert.equal(
+    await leader.metric('init_container_failures_total', { reason: 'secret-missing' }),
+    0,
+  );
+  assert.deepEqual(await list('/api/v1/events?fieldSelector=involvedObject.name=job'), []);
 });
 
 // Proves: watchPods kubernetes.watchNamespace kubernetes.podSelector

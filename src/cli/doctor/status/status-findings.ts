@@ -25,6 +25,7 @@ export function statusFindings(
     pods.some((pod) => withoutSidecar.has(nameOf(pod)));
   const checkOf = (group: PodGroup) => {
     if (status.waiting.groups.includes(group)) return 'pods.waiting';
+    if (status.failed?.groups.includes(group)) return 'pods.failed';
     if (status.rollouts?.groups.includes(group)) return 'rollouts.workloads';
     return isAboutVariables(group) ? 'pods.variables' : 'pods.secrets';
   };
@@ -78,8 +79,8 @@ function nameOf({ namespace, name }: Subject): string {
   return `${namespace}/${name}`;
 }
 
-function omittedCauses({ waiting, stale, expiring, rollouts }: Status): Finding[] {
-  const sections = [waiting, stale, expiring, rollouts];
+function omittedCauses({ waiting, failed, stale, expiring, rollouts }: Status): Finding[] {
+  const sections = [waiting, failed, stale, expiring, rollouts];
   const count = sections.reduce((sum, section) => sum + (section?.omittedGroups ?? 0), 0);
   if (count === 0) return [];
   const reason = `the leader knows of ${count} more, which kubernetes-vault status --filter shows`;

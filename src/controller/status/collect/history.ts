@@ -3,6 +3,7 @@ import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
 import { eventType } from '../../../shared/kube/events/reasons.ts';
 import { subjectOf } from '../../delivery/classify.ts';
 import type { DeliveryReport } from '../../delivery/reporters/delivery-report.ts';
+import type { PodState } from '../../pods/pod-state.ts';
 import {
   type DeliveredPod,
   FAILURES_FOR_MS,
@@ -13,7 +14,6 @@ import {
   type TimedSubject,
   timeText,
 } from '../status.ts';
-import type { Phase } from './pod-index.ts';
 
 const MAX_WARNINGS = 1_000;
 
@@ -24,7 +24,15 @@ interface Warning extends Omit<Failures, 'count' | 'resolution'> {
   readonly refusal: string | undefined;
 }
 
-const RESOLUTIONS = { starting: null, started: 'started', ended: 'gone' } as const;
+const RESOLUTIONS = {
+  waiting: null,
+  crashing: null,
+  started: 'started',
+  failed: 'gone',
+  succeeded: 'gone',
+  terminating: 'gone',
+  gone: 'gone',
+} as const;
 
 /** The latest deliveries and warnings of this controller, the latest first. */
 export class History {
@@ -79,14 +87,14 @@ export class History {
   }
 
   /** Lists the open failures first. */
-  failures(filter: PodFilter, phaseOf: (uid: string) => Phase): Failures[] {
+  failures(filter: PodFilter, stateOf: (uid: string) => PodState['kind'] | undefined): Failures[] {
     const since = timeText(this.#clock.wallClock() - FAILURES_FOR_MS);
     const recent = this.#warnings
       .filter((warning) => warning.time > since && filter(warning))
       .map(({ uid, kind, refusal: _refusal, ...warning }) => ({
         ...warning,
         // Whatever becomes of the pod, someone else may have its credential.
-        resolution: kind === 'interception' ? null : RESOLUTIONS[phaseOf(uid)],
+        resolution: kind === 'interception' ? null : RESOLUTIONS[stateOf(uid) ?? 'gone'],
       }))
       .sort((a, b) => Number(a.resolution !== null) - Number(b.resolution !== null));
     const groups = Map.groupBy(recent, ({ namespace, role }) => `${namespace} ${role}`);

@@ -10,6 +10,7 @@ import { OldestChecks } from './oldest-checks.tsx';
 import style from './page.css';
 import { Revisions, Rotations } from './revisions.tsx';
 import {
+  FailedPods,
   FailureList,
   IsOutdated,
   Lines,
@@ -103,6 +104,7 @@ function Sections({ status, isFiltered }: { status: Status; isFiltered: boolean 
     <div class="sections">
       <div>
         {isLeader && <Waiting status={status} />}
+        {!!status.failed?.count && <FailedPods status={status} />}
         {isLeader && <Running status={status} isFiltered={isFiltered} />}
         {isLeader && <OldestChecks status={status} />}
         {isLeader && <WriterList list={status.writers} now={status.time} />}

@@ -95,6 +95,14 @@ export function Waiting({ status }: StatusProps): VNode {
   );
 }
 
+export function FailedPods({ status }: StatusProps): VNode {
+  return (
+    <Section title="Failed pods">
+      <Groups all={say.failedGroups(status)} />
+    </Section>
+  );
+}
+
 export function Running({ status, isFiltered }: StatusProps & { isFiltered: boolean }): VNode {
   const { gap, checked } = status.expiring;
   const running = say.runningGroups(status);

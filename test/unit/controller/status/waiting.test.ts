@@ -116,7 +116,7 @@ test('failures are counted by namespace and role, for an hour', async () => {
   const history = historyOf(rig, rig.reported);
   const rows = (filter: string) =>
     history
-      .failures(parseFilter(filter), () => 'starting')
+      .failures(parseFilter(filter), () => 'waiting')
       .map((it) => `${it.namespace} ${it.role} ${it.count}`);
   assert.deepEqual(rows(''), ['search a\\x0ab 1', 'shop a\\x0ab 2']);
   assert.deepEqual(rows('web-2'), ['shop a\\x0ab 1']);
@@ -127,9 +127,9 @@ test('failures are counted by namespace and role, for an hour', async () => {
 test('an open failure comes before a later one that has ended', async () => {
   const [open, gone] = [WEB.asking('a\nb'), WEB.asking('a\nb').named('web-2')];
   const rig = await leading([open, gone]);
-  const phaseOf = (uid: string) => (uid === gone.facts().uid ? 'ended' : 'starting');
+  const stateOf = (uid: string) => (uid === gone.facts().uid ? undefined : 'waiting');
   const rows = (filter: string) =>
-    historyOf(rig, rig.reported).failures(parseFilter(filter), phaseOf);
+    historyOf(rig, rig.reported).failures(parseFilter(filter), stateOf);
   assert.partialDeepStrictEqual(rows(''), [
     { name: open.facts().name, count: 2, resolution: null },
   ]);
@@ -163,8 +163,8 @@ test('every pod that uses Vault has a state, until it is gone', async () => {
   const [first = '', good = '', , stuck = ''] = pods.map(({ uid }) => uid);
   const states = async () => {
     const isChecked = (uid: string) => uid === good;
-    const others = await index.others(ALL, new Set([stuck]), { clock, isChecked });
-    return others.pods.map(({ name, state }) => `${name} ${state}`);
+    const { otherPods } = await index.list(ALL, new Set([stuck]), { clock, isChecked });
+    return otherPods.pods.map(({ name, state }) => `${name} ${state}`);
   };
   assert.deepEqual(await states(), ['new starting', 'silent unchecked', 'good healthy']);
   index.take({ kind: 'gone', uid: first });

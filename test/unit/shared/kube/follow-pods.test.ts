@@ -65,6 +65,14 @@ test('S1 S3 pods that have not ended are listed in pages, pending ones first, an
   assert.deepEqual([requests.length, reports], [4 + 2, ['6 pods']]);
 });
 
+test('a pod that had failed before the list is told apart from one that fails now', async () => {
+  const { seen, putPod } = await following({ url: LIST, fault: DROP, times: 1 });
+  putPod(pod('old').failed());
+  assert.match(await seen(2_000), / failed-earlier sync-finished$/);
+  putPod(pod('p').failed());
+  assert.equal(await seen(200), 'p');
+});
+
 test('a list never replaces a pod’s state from the watch', async () => {
   const { seen, putPod, server, requests } = await following({ url: NEXT_PAGE, fault: SLOW });
   putPod(pod('a').running().labelled({ changed: 'yes' }));

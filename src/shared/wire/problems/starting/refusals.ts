@@ -21,6 +21,8 @@ import { type Circumstances, normal, type StartRow, stuck } from './row.ts';
 export interface RefusalDetails {
   /** The value that the reason is about, such as a role's name. It is already sanitised. */
   readonly detail: string;
+  /** For `init-container-not-running`: the container has crashed with this code, and has left no termination message. */
+  readonly exitCode?: number;
   /** This is set only for the reason `not-authorized`. */
   readonly mismatch?: RuleMismatch;
   /** Whether the pod lacks our init container, so that its app starts without its secrets. */
@@ -86,10 +88,17 @@ export const REFUSALS = {
   ),
   'init-container-not-running': normal(
     'app',
-    refusal((value) => [
-      `the init container "${value}" is not running`,
-      forApp`check the init containers before it, its image, and its last exit`,
-    ]),
+    refusal((value, _, { exitCode }) =>
+      exitCode === undefined
+        ? [
+            `the init container "${value}" is not running`,
+            forApp`check the init containers before it, its image, and its last exit`,
+          ]
+        : [
+            `the init container "${value}" has exited with code ${exitCode}, without saying why`,
+            forApp`read that container's log, and the pod's Events`,
+          ],
+    ),
   ),
   'init-container-start-error': stuck(
     'app',

@@ -67,6 +67,7 @@ const CASES: { [Section in Exclude<keyof Status, Informative>]: [Status[Section]
     [groups({}, { subject: subject('db') }), /^warning pods\.waiting shop\/web: .*also shop\/db/],
     [groups(...manyApps, { ...PLATFORM, since: 1 }), /^failed pods\.waiting /m],
   ],
+  failed: [[groups({ severity: 'warning', ...PLATFORM }), /^warning pods\.failed shop\/web: /]],
   expiring: [
     [{ ...groups({ severity: 'warning', ...PLATFORM }), ...SURVEY }, /^warning pods\.secrets /],
     [{ ...groups(PLATFORM), ...SURVEY }, /^failed pods\.secrets /],
