@@ -78,6 +78,11 @@ const CASES: Record<string, Case> = {
     remedy: /KV version 2/,
     follow: release({ report: {} }),
   },
+  lease: {
+    spec: { report: { unfollowed: [{ reason: 'lease', paths: ['database/creds/web'] }] } },
+    remedy: /update its image/,
+    follow: release({ report: {} }),
+  },
   'short-lived': {
     spec: { report: { unfollowed: [{ reason: 'short-lived', paths: ['pki/issue/web'] }] } },
     remedy: /\bttl\b/,

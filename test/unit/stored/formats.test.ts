@@ -167,10 +167,9 @@ const REPORT = {
   isComplete: true,
 };
 
-test("a report whose lease has no seconds keeps the pod's versions", () => {
-  const report = parseVersions(REPORTS['alpha.5']);
-  assert.partialDeepStrictEqual(report, { ...REPORT, unfollowed: [STATIC_ROLE] });
-  assert.equal(report?.leases, undefined);
+test('a lease without seconds in a report is one that nothing follows', () => {
+  const unfollowed = [{ reason: 'lease', paths: [CREDS] }, STATIC_ROLE];
+  assert.deepEqual(parseVersions(REPORTS['alpha.5']), { ...REPORT, unfollowed });
 });
 
 test("a report keeps its leases, and a lease's digest still matches its ID", () => {

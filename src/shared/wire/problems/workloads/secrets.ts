@@ -77,6 +77,10 @@ export const WARNINGS = {
     `a changed Secret starts no rollout, because the controllers cannot check who has write access to it (${refusal.message})`,
     forPlatform`${refusal.remedy}`,
   ]),
+  lease: row(PLATFORM, ({ paths }: Paths) => [
+    `no rollout replaces the lease of ${paths.join(', ')}, because the pod's init container is too old to report when it ends`,
+    forPlatform`update its image and replace the pods, or ${USE_RESTART_REMEDY}`,
+  ]),
   'static-role': row(APP, ({ paths }: Paths) => [
     `the password of ${paths.join(', ')} stops working before a rollout could replace it`,
     USE_RESTART_REMEDY,
