@@ -13,6 +13,8 @@ export type Fault =
   | { readonly kind: 'delay'; readonly ms: number }
   /** Served at once, but the answer takes `ms` milliseconds. */
   | { readonly kind: 'slow-answer'; readonly ms: number }
+  /** Accepted and served at once, but the body is held back until `released` resolves, as by a buffering proxy. */
+  | { readonly kind: 'buffer'; readonly released: Promise<void> }
   /** Answered with this in place of being served. */
   | {
       readonly kind: 'answer';
@@ -98,6 +100,8 @@ export function withFaults(
         return handler(request, losing(responder));
       case 'slow-answer':
         return handler(request, slowing(responder, pause(clock, fault.ms)));
+      case 'buffer':
+        return handler(request, { ...slowing(responder, fault.released), start: responder.start });
       case 'cut':
         return handler(request, cutting(responder, fault.atByte));
       case 'answer':

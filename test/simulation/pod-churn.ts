@@ -27,7 +27,7 @@ export function podChurn(server: ApiServer, random: Random) {
   };
   const create = (name: string) => {
     const uid = `${name}-${writes}`;
-    put({ name, builder: aPod({ name, uid }).pending(), phase: 'Pending' });
+    put({ name, builder: aPod({ name, uid }).pending().withIp('10.0.0.1'), phase: 'Pending' });
   };
   const remove = ({ name, builder }: LivingPod) => {
     pods.delete(name);

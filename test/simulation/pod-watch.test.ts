@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pause } from '../../src/shared/base/clock.ts';
+import { asKubeError } from '../../src/shared/kube/api/kube-error.ts';
 import { followPods } from '../../src/shared/kube/follow-pods.ts';
 import { createApiServer } from '../embedded/api-server/api-server.ts';
 import { fewerIfBrief } from '../support/brief.ts';
@@ -84,6 +86,28 @@ test(`S2 S7 during any series of faults, no change is missed, and no old state f
   }
   assert.ok(relists > SEEDS, `the storms caused ${relists} relists`);
   assert.ok(finished > SEEDS);
+});
+
+test(`with lists beside a buffered watch, no change is missed, and no old state follows a newer one (${SEEDS} seeds)`, async () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const here = world(seed);
+    const { clock, random, weather } = here;
+    weather.bufferMs = MINUTE;
+    const follower = here.start();
+    let isStormy = true;
+    void (async () => {
+      while (isStormy) {
+        if (random() < 0.1) follower.reconnect();
+        await follower.catchUp().catch(asKubeError);
+        await pause(clock, random() * 10 * SECOND);
+      }
+    })();
+    await storm(here);
+    isStormy = false;
+    Object.assign(weather, { faults: 0, away: false, bufferMs: undefined });
+    await clock.advanceAsync(20 * MINUTE);
+    assert.deepEqual(here.knowledge.pods, truthOf(here), `seed ${seed}`);
+  }
 });
 
 test('S7 after the server was unavailable for a minute, the watch resumes within seconds and misses nothing', async () => {

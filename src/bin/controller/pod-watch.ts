@@ -23,7 +23,7 @@ export function podReadiness(): Readiness<'list' | 'watch'> {
 
 type PodReadiness = ReturnType<typeof podReadiness>;
 
-/** Lists and watches the pods that the settings select, and reconnects while the watch is behind. */
+/** Lists and watches the pods that the settings select, and makes up for a watch that is behind. */
 export function watchPods(
   context: ControllerContext,
   readiness: PodReadiness,
@@ -67,6 +67,12 @@ export function watchPods(
         logger.warn({}, `this controller reconnects to the API server, because ${detail}`);
         follower.reconnect();
       },
+      catchUp: follower.catchUp,
+      onCatchUpFailed: (error) =>
+        logger.warn(
+          { error },
+          `new pods have to wait, because the watch is behind and listing them failed: ${error.detail}`,
+        ),
     }),
   );
   return running;

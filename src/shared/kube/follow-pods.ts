@@ -3,7 +3,8 @@ import { backoffDelay } from '../base/backoff.ts';
 import { pause, type Timing } from '../base/clock.ts';
 import type { WatchedNamespaces } from '../base/pattern.ts';
 import type { Pod } from '../wire/kubernetes.ts';
-import { asKubeError, type KubeError, RetryableKubeError } from './api/kube-error.ts';
+import { asKubeError, type KubeError } from './api/kube-error.ts';
+import { CatchUp } from './catch-up.ts';
 import {
   brokenWatch,
   type Collection,
@@ -51,6 +52,12 @@ const SILENT_WATCHES_BEFORE_RELIST = 3;
 export interface PodWatch extends Disposable {
   /** Resumes the watch on a new connection, which may lead to another API server. */
   reconnect(): void;
+  /**
+   * Reports the starting pods from a list, for a watch that is behind. Does nothing while all pods are being listed.
+   * @returns how long the list took (ms)
+   * @throws KubeError
+   */
+  catchUp(): Promise<number>;
 }
 
 /** Lists and watches pods until it is disposed of, and retries after every error. */
@@ -59,6 +66,7 @@ export function followPods(deps: Deps): PodWatch {
   return {
     ...inBackground((signal) => follower.run(signal)),
     reconnect: () => follower.reconnect(),
+    catchUp: () => follower.catchUp(),
   };
 }
 
@@ -69,6 +77,7 @@ interface Sync {
   /** Pods that the watch has reported during the list, which may have an older state of them. */
   seenByWatch: Set<string> | undefined;
   listed: number;
+  readonly catchUp: CatchUp;
   readonly startedAt: number;
   readonly signal: AbortSignal;
 }
@@ -88,6 +97,7 @@ class PodFollower {
   /** A server need not send bookmarks. */
   #hasBookmarks = false;
   #interrupt: AbortController | undefined;
+  #sync: Sync | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -110,13 +120,8 @@ class PodFollower {
       const first = await this.#firstPage(stop);
       this.#deps.onPosition?.(first.version, false);
       const end = new AbortController();
-      const sync: Sync = {
-        position: first.version,
-        seenByWatch: new Set(),
-        listed: 0,
-        startedAt,
-        signal: AbortSignal.any([stop, end.signal]),
-      };
+      const sync = this.#newSync(first.version, startedAt, AbortSignal.any([stop, end.signal]));
+      this.#sync = sync;
       try {
         await Promise.all([this.#listAll(sync, first), this.#watch(sync)]);
       } catch (error) {
@@ -130,6 +135,33 @@ class PodFollower {
 
   reconnect(): void {
     this.#interrupt?.abort(brokenWatch(this.#deps.pods, 'the watch is behind'));
+  }
+
+  async catchUp(): Promise<number> {
+    const sync = this.#sync;
+    if (sync === undefined || sync.seenByWatch !== undefined) return 0;
+    try {
+      sync.signal.throwIfAborted();
+      return await sync.catchUp.run();
+    } catch (error) {
+      if (sync.signal.aborted) return 0;
+      throw error;
+    }
+  }
+
+  #newSync(position: string, startedAt: number, signal: AbortSignal): Sync {
+    const { pods, clock } = this.#deps;
+    const catchUp = new CatchUp({
+      clock,
+      pods,
+      podsIn: (name) => ({ ...pods, path: podScope({ kind: 'one', name }).path }),
+      pageLimit: this.#limit,
+      position: () => sync.position,
+      emit: (event) => this.#emit(sync, event),
+      signal,
+    });
+    const sync: Sync = { position, seenByWatch: new Set(), listed: 0, catchUp, startedAt, signal };
+    return sync;
   }
 
   /** Its pods wait for its end: if it failed halfway, no watch would report their deletion. */
@@ -175,9 +207,6 @@ class PodFollower {
       try {
         const query = { fieldSelector, limit: this.#limit, ...place };
         const page = await listPage(this.#deps.pods, query, emit, sync.signal);
-        if (continueToken !== undefined && page.continueToken === continueToken) {
-          throw new RetryableKubeError('malformed', 'list pods', 'a page that leads to itself');
-        }
         this.#lists.succeeded();
         if (page.continueToken === undefined) return;
         continueToken = page.continueToken;
@@ -226,6 +255,7 @@ class PodFollower {
       };
       const { error, wasSilent } = await watchOnce(pods, watch, sync.signal);
       report({ kind: 'watch-ended', error });
+      if (sync.catchUp.isTooFarAhead) throw brokenWatch(pods, 'the watch has missed too many pods');
       if (watch.interrupt.aborted) continue;
       const hasLasted = clock.now() - openedAt >= SHORT_WATCH_MS;
       if (hasLasted) this.#failedSyncs = 0;
@@ -265,12 +295,15 @@ class PodFollower {
     if (facts === undefined) return;
     const { uid } = facts;
     sync.seenByWatch?.add(uid);
-    this.#emit(sync, type === 'DELETED' ? { kind: 'gone', uid } : { kind: 'pod', facts });
+    const event: PodEvent = type === 'DELETED' ? { kind: 'gone', uid } : { kind: 'pod', facts };
+    if (!sync.catchUp.isOutdated(event, version)) this.#emit(sync, event);
+    sync.catchUp.forgetIfOvertaken();
   }
 
   /** A sync that has ended must not add to the next one. */
   #emit(sync: Sync, event: PodEvent): void {
     sync.signal.throwIfAborted();
+    sync.catchUp.note(event);
     this.#deps.sink(event);
   }
 

@@ -76,7 +76,11 @@ export async function listPage<T>(
     if (version === undefined || elements(items).length > 0) {
       throw new MalformedJsonError(`not a list of ${collection.name}`);
     }
-    return { version, continueToken: text(fields(metadata)['continue']) };
+    const continueToken = text(fields(metadata)['continue']);
+    if (continueToken !== undefined && continueToken === parameters['continue']) {
+      throw new RetryableKubeError('malformed', name, 'a page that leads to itself');
+    }
+    return { version, continueToken };
   } catch (error) {
     throw withRbacHint(error, name, collection.rbacRule);
   }

@@ -11,7 +11,7 @@ export const UNFIT_REASONS = {
     cannot: 'keep up with the changes of pods',
     ask: 'platform',
     advice: (node = 'its node') =>
-      `check that each API server can read pods from etcd, and check the connection between ${node} and the API servers`,
+      `check that each API server can read pods from etcd, and that no proxy between ${node} and the API servers buffers responses`,
   },
   nodes: {
     cannot: 'reach any controller on another node',

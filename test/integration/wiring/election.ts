@@ -167,6 +167,34 @@ test('a leader on its own reconnects a watch that is behind, and shows that unti
   await advanceUntil('it is fit', async () => !(await unfitnessOf(leader)), 20);
 });
 
+test('while a proxy buffers the watches of all controllers, the leader stays and serves pods', async () => {
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
+  kubeProxy.faults.order({ url: /pods\?.*watch=true/, fault: { kind: 'buffer', released } });
+  await using first = await inPod(FIRST);
+  // The second controller then makes its own comparisons later than it would replace the leader.
+  await advanceSeconds(15);
+  await using second = await inPod(SECOND);
+  await advanceSeconds(2);
+  await pushedPod();
+  await advanceSeconds(60);
+  await pushedPod();
+  assert.deepEqual([await unfitnessOf(first), await unfitnessOf(second)], ['watch', 'watch']);
+  assert.equal((await second.status()).leader?.pod, FIRST.name);
+  release();
+  await advanceUntil('it is fit', async () => !(await unfitnessOf(first)), 5);
+});
+
+test('a standby whose watch is behind replaces a leader that has lost Vault', async () => {
+  kubeProxy.faults.order({ url: /pods\?.*watch=true/, fault: { kind: 'hang' } });
+  await using _first = await inPod(FIRST);
+  await using second = await inPod(SECOND, { addr: vault.addr, tls: { caCert: vault.caFile } });
+  await advanceSeconds(2);
+  await pushedPod();
+  vaultProxy.faults.order({ fault: { kind: 'answer', status: 503 } });
+  await advanceUntil('it leads', async () => (await second.status()).leader?.pod === SECOND.name);
+  assert.equal(await unfitnessOf(second), 'watch');
+});
+
 test('a controller that stops writes its last Events, releases the Lease, and sends nothing more', async () => {
   const parts = {
     rollouts: { enabled: true },

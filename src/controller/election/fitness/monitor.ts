@@ -132,8 +132,12 @@ export class FitnessMonitor implements Disposable {
   }
 }
 
-/** A controller without Vault or a watch serves no pod. One that reaches no other controller may well serve them all. */
+/**
+ * A controller without Vault serves no pod, and one whose watch is behind serves them late, from lists. One that reaches
+ * no other controller may well serve them all.
+ */
+const SEVERITY: Readonly<Record<UnfitReason, number>> = { vault: 3, watch: 2, nodes: 1 };
+
 function severity(reason: UnfitReason | undefined): number {
-  if (reason === undefined) return 0;
-  return reason === 'nodes' ? 1 : 2;
+  return reason === undefined ? 0 : SEVERITY[reason];
 }

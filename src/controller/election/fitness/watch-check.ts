@@ -1,12 +1,14 @@
 /**
- * Compares the watch of pods with consistent reads, and reconnects a watch that is behind. The other controllers can't
- * reveal a stalled API server that they use too, and such a server still renews Leases and sends bookmarks.
+ * Compares the watch of pods with consistent reads. While it is behind, this reconnects it, and has the starting pods
+ * listed. The other controllers can't reveal a stalled API server or a buffering proxy that they use too, and both still
+ * let Leases be renewed.
  */
 
 import { inBackground } from '../../../shared/base/background.ts';
 import { type Backoff, backoffDelay } from '../../../shared/base/backoff.ts';
 import { pause, type Timing } from '../../../shared/base/clock.ts';
-import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import type { PodWatch } from '../../../shared/kube/follow-pods.ts';
 import { type Collection, listPage } from '../../../shared/kube/list-watch.ts';
 import { newestVersion, type PodVersion } from '../../../shared/kube/pod-versions.ts';
 import type { Unfitness } from '../election.ts';
@@ -17,6 +19,8 @@ interface WatchCheckDeps extends Timing {
   readonly pods: Collection<PodVersion>;
   readonly progress: WatchProgress;
   readonly reconnect: (why: Unfitness) => void;
+  readonly catchUp: PodWatch['catchUp'];
+  readonly onCatchUpFailed: (error: KubeError) => void;
 }
 
 const INTERVAL_MS = 20_000;
@@ -26,10 +30,18 @@ const RETRY_MS = 5_000;
 const RECONNECT: Backoff = { baseMs: 10_000, capMs: 60_000 };
 /** These pods are the ones that may be waiting for a controller. A sample of them is enough, and bounds the cost. */
 const STARTING = { fieldSelector: 'status.phase=Pending,spec.nodeName!=', limit: '100' };
+/** The pause after a slow list is this many times as long as the list, which spares a busy server or controller. */
+const PAUSE_PER_LIST_TIME = 4;
+/** Deliveries go on during the pause, and wait only 30 s for a pod's status before they push again. */
+const MAX_LIST_PAUSE_MS = 20_000;
 
 export function checkWatch(deps: WatchCheckDeps): Disposable {
   return inBackground((signal) =>
-    Promise.all([keepComparing(deps, signal), reconnectWhileBehind(deps, signal)]),
+    Promise.all([
+      keepComparing(deps, signal),
+      reconnectWhileBehind(deps, signal),
+      listWhileBehind(deps, signal),
+    ]),
   );
 }
 
@@ -69,5 +81,17 @@ async function reconnectWhileBehind(deps: WatchCheckDeps, signal: AbortSignal): 
     attempts = unfitness ? attempts + 1 : 0;
     if (unfitness) reconnect(unfitness);
     await pause(clock, unfitness ? backoffDelay(RECONNECT, attempts, random()) : 1_000, signal);
+  }
+}
+
+/** A standby lists too, so that it never takes over with pods whose IPs have long been reused. */
+async function listWhileBehind(deps: WatchCheckDeps, signal: AbortSignal): Promise<never> {
+  const { clock, progress, catchUp, onCatchUpFailed } = deps;
+  for (;;) {
+    while (!progress.needsLists()) await pause(clock, 1_000, signal);
+    const listMs = await catchUp().catch(asKubeError);
+    if (isKubeError(listMs)) onCatchUpFailed(listMs);
+    const pauseMs = isKubeError(listMs) ? 2 * RETRY_MS : PAUSE_PER_LIST_TIME * listMs;
+    await pause(clock, Math.min(Math.max(RETRY_MS, pauseMs), MAX_LIST_PAUSE_MS), signal);
   }
 }

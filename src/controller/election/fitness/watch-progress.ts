@@ -11,13 +11,14 @@ const STANDSTILL_MS = 5_000;
 const LAG_MS = 30_000;
 /** Longer than one request may take, and than a restart of the API server usually does. */
 const UNREADABLE_MS = 20_000;
+const STANDS_STILL = 'its watch of pods stands still';
 
 /**
  * Whether this controller's watch of pods works. A watch that hangs looks like a quiet cluster, so only a comparison
  * can tell: another controller or a consistent read shows a change of a pod, and this watch doesn't deliver it.
  */
 export class WatchProgress {
-  /** The last change of a pod that this controller has seen, for the others' `compare`. */
+  /** The last change of a pod that this controller has seen, in its watch or in a list, for the others' `compare`. */
   lastChange: string | undefined;
   readonly #clock: Clock;
   readonly #scope: string;
@@ -28,6 +29,11 @@ export class WatchProgress {
   #awaited: { readonly version: string; readonly since: number } | undefined;
   /** The last awaited change came too late. A watch with a constant lag delivers each change in the end. */
   #wasLate = false;
+  /**
+   * All pods were listed again while the watch was behind, as happens every few minutes in a busy cluster. That repairs
+   * no watch, so it counts as behind until it delivers a change, or until this time, by which new comparisons can tell.
+   */
+  #doubtedUntil: number | undefined;
   /** When the first of a series of failed reads was sent. */
   #readsFailSince: number | undefined;
   /** Set once that series has lasted too long. */
@@ -47,7 +53,10 @@ export class WatchProgress {
     // An API server whose cache has stalled keeps sending bookmarks, all with the same version.
     if (version !== this.#position) this.#movedAt = now;
     this.#position = version;
-    if (isChange) this.lastChange = `${version} ${this.#scope}`;
+    if (isChange) {
+      this.lastChange = `${version} ${this.#scope}`;
+      this.#doubtedUntil = undefined;
+    }
     this.#isExcused = false;
     if (this.#awaited === undefined || !this.hasReached(this.#awaited.version)) return;
     this.#wasLate = now - this.#awaited.since >= LAG_MS;
@@ -56,7 +65,10 @@ export class WatchProgress {
 
   /** Each controller has to list the pods again at times. */
   take(report: PodWatchReport): void {
-    if (report.kind === 'relisting') this.#isExcused = true;
+    if (report.kind === 'relisting') {
+      if (this.#findLag() !== undefined) this.#doubtedUntil = this.#clock.now() + LAG_MS;
+      this.#isExcused = true;
+    }
     if (report.kind === 'recovered') this.#isExcused = false;
     if (report.kind === 'failing') this.#isExcused = isCommonToAll(report.error);
     if (this.#isExcused) [this.#awaited, this.#wasLate] = [undefined, false];
@@ -69,11 +81,20 @@ export class WatchProgress {
   /** Another controller has just seen a pod change. */
   compare(change: string): void {
     const [version = '', scope] = change.split(' ');
-    if (scope === this.#scope) this.expect(version);
+    if (scope === this.#scope) this.#await(version);
   }
 
-  /** @param version the newest one that a watched pod is known to have had */
+  /**
+   * The other controllers hear of the change too. Behind the same proxy, one that had yet to miss it would look fit, and
+   * replace the leader in vain.
+   * @param version the newest one that a watched pod has had, according to a list
+   */
   expect(version: string): void {
+    if (!this.hasReached(version)) this.lastChange = `${version} ${this.#scope}`;
+    this.#await(version);
+  }
+
+  #await(version: string): void {
     if (this.#isExcused || this.#awaited !== undefined) return;
     if (this.hasReached(version)) this.#wasLate = false;
     else this.#awaited = { version, since: this.#clock.now() };
@@ -100,12 +121,21 @@ export class WatchProgress {
     return detail === undefined ? undefined : { reason: 'watch', detail };
   }
 
+  /** Whether the watch is behind, and the API server is able to list pods in its place. */
+  needsLists(): boolean {
+    return this.#readError === undefined && this.#findProblem() !== undefined;
+  }
+
   #findProblem(): string | undefined {
     if (this.#readError) return `the API server doesn't list pods (${this.#readError.detail})`;
+    const isDoubted = this.#doubtedUntil !== undefined && this.#clock.now() < this.#doubtedUntil;
+    return this.#findLag() ?? (isDoubted ? STANDS_STILL : undefined);
+  }
+
+  #findLag(): string | undefined {
     const now = this.#clock.now();
     const { since = Infinity } = this.#awaited ?? {};
-    if (now - Math.max(since, this.#movedAt) >= STANDSTILL_MS)
-      return 'its watch of pods stands still';
+    if (now - Math.max(since, this.#movedAt) >= STANDSTILL_MS) return STANDS_STILL;
     if (!this.#wasLate && now - since < LAG_MS) return undefined;
     return `its watch of pods is more than ${LAG_MS / 1_000} s behind`;
   }

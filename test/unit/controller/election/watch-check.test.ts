@@ -39,6 +39,8 @@ async function watching() {
       seen.reconnects += 1;
       follower.reconnect();
     },
+    catchUp: async () => 0,
+    onCatchUpFailed: () => {},
   });
   /** Any object raises the version of a list, even one that is not watched. */
   const pass = async (seconds: number) => {
