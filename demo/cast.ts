@@ -44,3 +44,40 @@ function inTurns<T>(lists: readonly (readonly T[])[]): T[] {
     lists.flatMap((list) => list.slice(turn, turn + 1)),
   ).flat();
 }
+
+/** A workload with one pod, with which something goes wrong. */
+export interface Workload {
+  readonly kind: 'Job' | 'Deployment';
+  readonly namespace: string;
+  readonly name: string;
+  /** Without their prefix. */
+  readonly annotations: Readonly<Record<string, string>>;
+}
+
+export const JOB: Workload = {
+  kind: 'Job',
+  namespace: 'billing',
+  name: 'migrate',
+  annotations: { 'vault-env': 'DB_PASSWORD = secret/apps/shop/db#password' },
+};
+
+export const ROLLED_OUT: Workload = {
+  kind: 'Deployment',
+  namespace: 'shop',
+  name: 'checkout',
+  annotations: {
+    'vault-env': 'API_KEY = secret/apps/shop/checkout#key',
+    'vault-on-change': 'rollout',
+  },
+};
+
+export const WITH_SIDECAR: Workload = {
+  kind: 'Deployment',
+  namespace: 'search',
+  name: 'indexer',
+  annotations: {
+    'vault-secrets': 'api-key = secret/apps/search/indexer#key',
+    'vault-renew': 'true',
+    'vault-refresh': '1s',
+  },
+};

@@ -1,11 +1,14 @@
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import type { PodsEndpoint } from '../test/support/kubelet/pod-writer.ts';
+import { deployFile } from '../test/support/real/deploy-file.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import type { PreparedVault } from '../test/support/vault/like-setup.ts';
 
 /** Both servers, made ready for controllers and pods. */
 export interface Cluster extends Servers, PreparedVault {
-  /** For each namespace, a pod with the init container that the admission policy adds. */
+  /** For each namespace and each workload, by its name, a pod with the init container that the admission policy adds. */
   readonly admitted: ReadonlyMap<string, KubeObject>;
 }
 
@@ -40,4 +43,16 @@ export function controllerEnvironment(server: {
     KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: server.serviceAccountDir,
     KUBERNETES_VAULT_ALLOW_LOOPBACK_PODS: 'true',
   };
+}
+
+export const MERGE_PATCH = 'application/merge-patch+json';
+
+/** Gives the controllers the permissions that the component `rollouts` adds. */
+export async function allowRollouts(api: PodsEndpoint): Promise<void> {
+  const component = readFileSync(deployFile('components/rollouts/kustomization.yaml'), 'utf8');
+  const [{ target, patch }] = parse(component).patches;
+  const path = `/apis/rbac.authorization.k8s.io/v1/clusterroles/${target.name}`;
+  const { rules } = await api.request<KubeObject>('GET', path);
+  const added = parse(patch).map(({ value }: KubeObject) => value);
+  await api.request('PATCH', path, { rules: [...rules, ...added] }, MERGE_PATCH);
 }

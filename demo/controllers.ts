@@ -124,6 +124,7 @@ async function start(
     vault: { skipTokenRoleNameValidation: true },
     authorization: { rules: [] },
     namespaceRoles: NAMESPACE_ROLES,
+    rollouts: { enabled: true, interval: '5s' },
   });
   writeFileSync(config, text, { mode: 0o600 });
   const own = { HOSTNAME: name, POD_IP: address };

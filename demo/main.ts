@@ -18,8 +18,10 @@ import {
   podSummary,
   shortened,
   takeoverSummary,
+  troubleSummary,
   withoutValues,
 } from './summary.ts';
+import { causeTroubles } from './troubles.ts';
 
 const screen = createScreen(process.stdout);
 const isSet = (name: string) => !['', '0', undefined].includes(process.env[name]);
@@ -71,6 +73,9 @@ async function showDelivery(cluster: Cluster): Promise<boolean> {
     line('');
     const stage = createStage(cluster, controllers, folder.file('volumes'));
     const scene = await perform(stage, screen);
+    const troubles = causeTroubles({ cluster, volumes: folder.file('volumes'), page });
+    // A failure is reported below, where this is awaited.
+    troubles.catch(() => undefined);
     const served = scene.pods.flatMap(({ state, part }) =>
       state === 'served' ? (stage.podOf(part) ?? []) : [],
     );
@@ -79,6 +84,7 @@ async function showDelivery(cluster: Cluster): Promise<boolean> {
     const plain = served.find(({ part }) => part.namespace === TEAM_WITHOUT_ANNOTATIONS);
     const hasPassword = plain !== undefined && (await showReference(plain, cluster, screen));
     tellEnd(stage, scene, screen);
+    for (const text of troubleSummary(await troubles, paint)) line(text && `  ${text}`);
     if (holds) {
       line(`  More pods are starting, and one is stuck. Find out why at ${paint('bold', page)}`);
       line('  Ctrl-C ends the demo.');
@@ -98,11 +104,13 @@ async function showDelivery(cluster: Cluster): Promise<boolean> {
 async function startCluster(): Promise<Cluster> {
   const start = real ? realCluster : embeddedCluster;
   const servers = await start(NAMESPACES);
-  return {
-    ...servers,
-    ...(await prepareVault(servers.vault)),
-    admitted: await admitTeams(servers),
-  };
+  try {
+    const prepared = await prepareVault(servers.vault);
+    return { ...servers, ...prepared, admitted: await admitTeams(servers) };
+  } catch (error) {
+    await servers.stop();
+    throw error;
+  }
 }
 
 /** Shows what a pod has asked for and received, and what its keys open; whether they open no more than they should. */

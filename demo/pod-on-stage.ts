@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ENV_VOLUME } from '../src/pod/secrets/plan/references.ts';
 import { ANNOTATION } from '../src/shared/wire/annotations.ts';
 import { encodeToken } from '../src/shared/wire/termination.ts';
+import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import { injected, policyWith, prepareInitContainer } from '../test/support/inject/inject.ts';
 import { builtProgram } from '../test/support/installation/programs.ts';
 import { aPod } from '../test/support/kube/pods.ts';
@@ -11,13 +12,15 @@ import { PodOnNode } from '../test/support/kubelet/pod-on-node.ts';
 import { podWriter } from '../test/support/kubelet/pod-writer.ts';
 import { Program } from '../test/support/program.ts';
 import { freePort } from '../test/support/real/process/free-port.ts';
-import { NAMESPACES, type Part } from './cast.ts';
+import { JOB, NAMESPACES, type Part, ROLLED_OUT, WITH_SIDECAR, type Workload } from './cast.ts';
 import type { Cluster, Servers } from './cluster.ts';
 import { manifestOf, NAMESPACE_ROLES } from './secrets.ts';
+import { podMetadata, templateOf } from './workload-objects.ts';
 
-const INIT_CONTAINER = 'kubernetes-vault';
+export const INIT_CONTAINER = 'kubernetes-vault';
+const VOLUME = 'kubernetes-vault';
 /** All pods share it, on different ports: macOS has no other loopback address. */
-const POD_IP = '127.0.0.1';
+export const POD_IP = '127.0.0.1';
 
 /** A pod of the demo on its node: its init container is a real process. */
 export interface PodOnStage {
@@ -57,30 +60,16 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
   const node = new PodOnNode(pod, writer);
   await node.report((reported) => reported.pending());
 
-  // The init container finds the volumes of references in the folder `volumes`, beside that of the annotations.
-  const root = join(volumes, namespace, name);
-  const folderOf = (volumeName: string) => join(root, 'volumes', volumeName);
-  const volume = folderOf('kubernetes-vault');
-  for (const folder of [volume, folderOf(ENV_VOLUME)]) mkdirSync(folder, { recursive: true });
   const admitted = cluster.admitted.get(namespace);
-  const environment = prepareInitContainer(admitted, join(root, 'annotations'));
-  const own = {
-    POD_NAME: name,
-    CREDENTIALS_PATH: volume,
-    VAULT_LOGIN_TOKEN_FILE: join(root, 'token'),
-    LISTEN_ADDRESS: POD_IP,
-    LISTEN_PORT: String(port),
-  };
-  writeFileSync(own.VAULT_LOGIN_TOKEN_FILE, cluster.issuer.token({ namespace }), { mode: 0o600 });
+  const { environment, folderOf } = prepareNode({ ...part, port }, admitted, cluster, volumes);
   const startedAt = Date.now();
   const program = new Program({
     name: `${namespace}/${name}`,
     file: builtProgram('kubernetes-vault-init'),
-    // No kubelet restarts an init container that has given up.
-    environment: { ...environment, ...own, TIMEOUT: '24h' },
+    environment,
   });
   let exitCode: number | undefined;
-  const file = join(volume, 'vault-token');
+  const file = join(folderOf(VOLUME), 'vault-token');
   await node.runs({ ended: program.ended, message: () => terminationMessage(file) });
   void node.ended.then((code) => {
     exitCode = code;
@@ -98,8 +87,34 @@ export async function enter(part: Part, cluster: Cluster, volumes: string): Prom
   };
 }
 
+/** Creates a pod's volumes, as a kubelet does, and returns the environment of its init container. */
+export function prepareNode(
+  { namespace, name, port }: Pick<Part, 'namespace' | 'name'> & { readonly port: number },
+  admitted: KubeObject,
+  cluster: Cluster,
+  volumes: string,
+): { environment: Record<string, string>; folderOf(volume: string): string } {
+  // The init container finds the volumes of references in the folder `volumes`, beside that of the annotations.
+  const root = join(volumes, namespace, name);
+  const folderOf = (volume: string) => join(root, 'volumes', volume);
+  for (const volume of [VOLUME, ENV_VOLUME]) mkdirSync(folderOf(volume), { recursive: true });
+  const tokenFile = join(root, 'token');
+  writeFileSync(tokenFile, cluster.issuer.token({ namespace }), { mode: 0o600 });
+  const environment = {
+    ...prepareInitContainer(admitted, join(root, 'annotations')),
+    POD_NAME: name,
+    CREDENTIALS_PATH: folderOf(VOLUME),
+    VAULT_LOGIN_TOKEN_FILE: tokenFile,
+    LISTEN_ADDRESS: POD_IP,
+    LISTEN_PORT: String(port),
+    // No kubelet restarts an init container that has given up.
+    TIMEOUT: '24h',
+  };
+  return { environment, folderOf };
+}
+
 /**
- * A pod of each team, as the chart's admission policy changes it. This is done beforehand, because evaluating the
+ * A pod of each team and each workload, as the chart's admission policy changes it. This is done beforehand, because evaluating the
  * policy would hold up the embedded servers, which run in this process.
  */
 export async function admitTeams({
@@ -112,10 +127,19 @@ export async function admitTeams({
     namespaceRoles: NAMESPACE_ROLES,
     fromVault: `${NAMESPACE_ROLES.folder}/{namespace}`,
     renew: false,
+    minRefresh: '1s',
   });
   const admit = async (namespace: string) =>
     [namespace, await injected(policy, manifestOf(namespace))] as const;
-  return new Map(await Promise.all(NAMESPACES.map(admit)));
+  const admitPodOf = async (workload: Workload) => {
+    const { namespace, name } = workload;
+    const template = templateOf(workload);
+    const { metadata } = podMetadata(workload, template);
+    const pod = { kind: 'Pod', metadata: { ...metadata, namespace, name }, spec: template.spec };
+    return [name, await injected(policy, pod)] as const;
+  };
+  const workloads = [JOB, ROLLED_OUT, WITH_SIDECAR];
+  return new Map(await Promise.all([...NAMESPACES.map(admit), ...workloads.map(admitPodOf)]));
 }
 
 /** Outside of a container, the program has no /dev/termination-log to write this to. */

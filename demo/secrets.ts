@@ -38,17 +38,25 @@ export function manifestOf(namespace: string): object {
   return { kind: 'Pod', metadata, spec: { containers: [app] } };
 }
 
-const apiPath = (namespace: string) => `secret/data/apps/${namespace}/db`;
+const apiPath = (namespace: string, name = 'db') => `secret/data/apps/${namespace}/${name}`;
 
 /** Prepares Vault as `kubernetes-vault setup` does, and puts a secret into each namespace's folder. It creates no AppRole. */
 export async function prepareVault(vault: Cluster['vault']): Promise<PreparedVault> {
   await vault.request('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  for (const path of NAMESPACES.map(apiPath)) {
-    const data = { password: randomBytes(16).toString('hex') };
-    // OpenBao refuses to write for a moment after the mount.
-    await until(`Vault has ${path}`, () => vault.request('POST', path, { data }));
-  }
+  for (const namespace of NAMESPACES) await putSecret(vault, { namespace, name: 'db' }, 'password');
   return prepareLikeSetup(vault, CLUSTER);
+}
+
+/** Writes a new version of a secret in a namespace's folder. It has only this field, with a random value. */
+export async function putSecret(
+  vault: Cluster['vault'],
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  field: string,
+): Promise<void> {
+  const path = apiPath(namespace, name);
+  const data = { [field]: randomBytes(16).toString('hex') };
+  // OpenBao refuses to write for a moment after the mount.
+  await until(`Vault has ${path}`, () => vault.request('POST', path, { data }));
 }
 
 /** Reads the password of a namespace, as Vault's administrator. */

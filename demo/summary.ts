@@ -1,6 +1,8 @@
+import { MARKS } from '../src/controller/status/describe.ts';
 import type { Member } from './leadership.ts';
 import type { Progress } from './progress.ts';
 import type { Attempt } from './secrets.ts';
+import type { Trouble } from './troubles.ts';
 import { milliseconds, type Paint } from './view.ts';
 
 /** What came of the pods, in lines. */
@@ -44,6 +46,16 @@ export function attemptSummary(attempts: readonly Attempt[], paint: Paint): stri
     const secret = `secret/apps/${namespace}/db`.padEnd(24);
     return `${mark} ${by.padEnd(30)}${secret}${hasWorked ? 'read' : 'permission denied'}`;
   });
+}
+
+/** Each trouble with the words of the status, in lines. */
+export function troubleSummary(troubles: readonly Trouble[], paint: Paint): string[] {
+  return troubles.flatMap(({ story, group: { severity, message, remedy } }) => [
+    `${story}. The status says:`,
+    paint('yellow', `  ${MARKS[severity]} ${message}`),
+    ...(severity === 'notice' ? [] : [paint('dim', `  → ${remedy}`)]),
+    '',
+  ]);
 }
 
 /** Variables as they may be shown: their names, on one line. */

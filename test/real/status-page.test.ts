@@ -73,10 +73,20 @@ test('the pod with the wrong role is shown with its remedy', async () => {
     .waitFor();
 });
 
+test("the demo's failed Job, rollout and stale secret each fill their section", async () => {
+  const pods = {
+    'Failed pods': /What to do.*billing\/migrate-/s,
+    Rollouts: /version 2.*shop\/deployment\/checkout/s,
+    Revisions: /shop\/deployment\/checkout/,
+    'Running pods': /What to do.*search\/indexer-/s,
+  };
+  for (const [name, hasText] of Object.entries(pods))
+    await region(name).filter({ hasText }).waitFor();
+});
+
 test('deliveries appear as they happen', async () => {
   await region('Deliveries').locator('g', { hasText: 'search/api-3' }).waitFor();
   assert.match(await region('Deliveries').innerText(), /Median [\d,]+ ms, p99 [\d,]+ ms/);
-  await page.getByText('No secret is stale or expires soon').waitFor();
   if (process.env['UPDATE_SNAPSHOTS']) {
     await region('Deliveries').locator('g').nth(29).waitFor();
     await page.screenshot({ path: 'docs/images/status.png' });

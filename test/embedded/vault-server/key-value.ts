@@ -14,28 +14,38 @@ export function enableKeyValue({ state, parameters, body }: RoutedCall): Outcome
   return NOTHING;
 }
 
-/** Keeps the latest version alone. */
 export function writeSecret(call: RoutedCall): Outcome {
   const secrets = secretsOf(call);
   const name = call.parameters['secret'] ?? '';
+  const older = secrets.get(name) ?? [];
   const metadata = {
     created_time: new Date(call.state.clock.wallClock()).toISOString(),
     custom_metadata: null,
     deletion_time: '',
     destroyed: false,
-    version: (secrets.get(name)?.metadata.version ?? 0) + 1,
+    version: older.length + 1,
   };
-  secrets.set(name, { data: (call.body['data'] ?? {}) as Fields, metadata });
+  secrets.set(name, [...older, { data: (call.body['data'] ?? {}) as Fields, metadata }]);
   return data(metadata);
 }
 
+/** Returns the latest version, whichever the request names. */
 export function readSecret(call: RoutedCall): Outcome {
-  const secret = secretsOf(call).get(call.parameters['secret'] ?? '');
-  if (!secret) throw new VaultRefusal(404);
-  return data({ ...secret });
+  return data({ ...versionsOf(call).at(-1) });
 }
 
-function secretsOf({ state, parameters, path }: RoutedCall): Map<string, SecretVersion> {
+export function readMetadata(call: RoutedCall): Outcome {
+  const all = versionsOf(call).map(({ metadata }) => [metadata.version, metadata] as const);
+  return data({ current_version: all.length, versions: Object.fromEntries(all) });
+}
+
+function versionsOf(call: RoutedCall): SecretVersion[] {
+  const versions = secretsOf(call).get(call.parameters['secret'] ?? '');
+  if (!versions) throw new VaultRefusal(404);
+  return versions;
+}
+
+function secretsOf({ state, parameters, path }: RoutedCall): Map<string, SecretVersion[]> {
   const secrets = state.secrets.get(parameters['mount'] ?? '');
   if (!secrets) {
     throw new VaultRefusal(404, `no handler for route "${path}". route entry not found.`);

@@ -11,7 +11,7 @@ import {
 } from './app-role.ts';
 import { listed, type Outcome, type VaultCall, VaultRefusal } from './call.ts';
 import { configureJwt, logInWithJwt, writeJwtRole } from './jwt.ts';
-import { enableKeyValue, readSecret, writeSecret } from './key-value.ts';
+import { enableKeyValue, readMetadata, readSecret, writeSecret } from './key-value.ts';
 import type { RoutedCall } from './state.ts';
 import {
   capabilitiesSelf,
@@ -72,6 +72,7 @@ const TABLE: readonly (readonly [string, Access, Partial<Record<Method, Route['r
   ['auth/:mount/role/:role/secret-id', 'policy', { LIST: listSecretIds, POST: mint }],
   ['auth/:mount/role/:role/secret-id-accessor/destroy', 'policy', { POST: destroyByAccessor }],
   [':mount/data/*secret', 'policy', { GET: readSecret, POST: writeSecret }],
+  [':mount/metadata/*secret', 'policy', { GET: readMetadata }],
 ];
 
 const ROUTES = TABLE.map(([pattern, access, methods]) => {

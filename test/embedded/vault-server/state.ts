@@ -14,7 +14,7 @@ export interface State {
   readonly jwtMounts: Map<string, JwtMount>;
   readonly tokenRoles: Map<string, TokenRole>;
   /** The secrets of each mount of KV version 2, by their path below `data/`. */
-  readonly secrets: Map<string, Map<string, SecretVersion>>;
+  readonly secrets: Map<string, Map<string, SecretVersion[]>>;
   /** What wrapping tokens hold, by their id. */
   readonly wrapped: Map<string, Wrapped>;
   sealed: boolean;

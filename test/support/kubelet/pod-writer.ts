@@ -20,17 +20,19 @@ interface Stored {
   readonly metadata: { readonly uid: string };
 }
 
-export function podWriter(api: PodsEndpoint): PodWriter {
+/** @param build can add what a builder doesn't write */
+export function podWriter(api: PodsEndpoint, build = (pod: PodBuilder) => pod.build()): PodWriter {
   return {
     async create(pod) {
-      const { apiVersion, kind, metadata, spec } = pod.build();
-      const { name, namespace, labels, annotations } = metadata;
-      const body = { apiVersion, kind, metadata: { name, namespace, labels, annotations }, spec };
+      const { apiVersion, kind, metadata, spec } = build(pod);
+      const { name, namespace, labels, annotations, ownerReferences } = metadata;
+      const own = { name, namespace, labels, annotations, ownerReferences };
+      const body = { apiVersion, kind, metadata: own, spec };
       const path = `/api/v1/namespaces/${namespace}/pods`;
       return (await api.request<Stored>('POST', path, body)).metadata.uid;
     },
     async writeStatus(pod) {
-      const status = { $patch: 'replace', ...pod.build().status };
+      const status = { $patch: 'replace', ...build(pod).status };
       await api.request('PATCH', `${pathOf(pod)}/status`, { status });
     },
     async change(pod, metadata) {

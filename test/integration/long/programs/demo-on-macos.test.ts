@@ -78,6 +78,10 @@ test('on macOS and behind a proxy, the demo serves every pod, and a standby take
     stdout,
     quoting('demo/summary.ts', /✔ \S+ /, 'took over', / \d+ /, 'ms after', / \S+ /, 'was killed'),
   );
+  assert.match(
+    stdout,
+    /billing\/migrate.*\n +[!✗] .*\n +→ .*shop\/checkout.*search\/indexer.*\n +! /s,
+  );
 });
 
 test('on macOS, the demo of Raft says in one line that it needs Linux', () => {
