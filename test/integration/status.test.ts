@@ -160,6 +160,7 @@ function kubectlWith(...releases: string[]) {
       get*--namespace=billing*) echo 'Error from server (Forbidden)' >&2; exit 1 ;;
       *--selector=app=*) echo '${JSON.stringify({ items: releases.includes('alias') ? [] : items })}' ;;
       get*) echo '${JSON.stringify({ items })}' ;;
+      *' :1') echo 'error: connection refused' >&2; exit 1 ;;
       *) echo $$ "$@" >${folder}/forward; echo 'Forwarding from 127.0.0.1:${port} -> 9180'; exec /bin/cat ;;
     esac`;
   mkdirSync(folder);
@@ -204,6 +205,12 @@ test("-n shows a team's pods, and all pods if it names the controllers' namespac
     (await run(['-n', 'shop'], kubectlWith('c', 'd'))).printed,
     /choose one with.*add --filter namespace:shop/s,
   );
+});
+
+test('if no controller responds, the command names their pods in the chosen cluster', async () => {
+  const { code, printed } = await run(['--port=1', '--context=prod'], kubectlWith('silent'));
+  assert.equal(code, 1);
+  assert.match(printed, /kv-0: .*refused\n→ .*: kubectl --context prod get pods -n kv\n$/);
 });
 
 test('if there is nothing to ask, the command says what to do', async () => {
