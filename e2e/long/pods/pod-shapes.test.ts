@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
+import type { Status } from '../../../src/controller/status/status.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import {
   BARE_ROOT,
@@ -12,7 +13,7 @@ import {
 import { agentPod, ENV, ourPod, workload } from '../../../test/support/inject/pods.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
-import { DOCTOR } from '../../support/controllers.ts';
+import { CONTROLLERS, DOCTOR } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl, kubectlJson } from '../../support/kubectl.ts';
@@ -147,6 +148,19 @@ describe('the pods that people really have', {
       await warningOf(pod, /VaultSecretFailed.*shop\/gone/);
     for (const pod of await podsOf('shop', 'case=done'))
       assert.doesNotMatch(await warningsOf(pod), /Vault/);
+
+    // None of the new controllers has seen the pods fail.
+    const controllers = [`--namespace=${CONTROLLERS}`, `deploy/${CONTROLLERS}`];
+    await kubectl('rollout', 'restart', ...controllers);
+    await kubectl('rollout', 'status', ...controllers, '--timeout=2m');
+    const failed = await eventually('the new leader shows the failed pods', async () => {
+      const printed = await reader.typed('kubernetes-vault status -o json --filter never');
+      const { failed } = JSON.parse(printed) as Status;
+      return failed?.count === 2 ? failed : undefined;
+    });
+    for (const { message, remedy } of failed.groups) assert.match(message + remedy, /shop\/gone/);
+    // `typed` throws if the doctor fails.
+    assert.match(await reader.typed(DOCTOR), /! pods\.failed +shop\/never-/);
   });
 
   test("a long Job's sidecar goes on with the token of its first container, and revokes it at the end", async () => {
