@@ -41,7 +41,10 @@ test('each kind of workload heals one pod at a time, whether its pods run or are
       const app: App = { name: 'web', replicas: 3, ...kind, ...state };
       const world = await missedFor(DAY, app);
       await world.clock.advanceAsync(5 * MINUTE);
-      assert.deepEqual([world.missedOf(app), world.readyOf(app), world.counted], [[], 3, 3]);
+      assert.deepEqual(
+        [world.missedOf(app), world.readyOf(app), await world.counted()],
+        [[], 3, 3],
+      );
       const [first = 0, second = 0, third = 0] = world.deleted.map(({ at }) => at - DAY);
       assert.ok(first < MINUTE && second - first >= START_MS && third - second >= START_MS);
     }
@@ -439,7 +442,7 @@ test('a StatefulSet keeps its ready pods while it would not recreate them', asyn
 test('a member that has ended counts as down, even while the status of its StatefulSet still counts it', async () => {
   const app: App = { name: 'db', kind: STATEFUL, replicas: 3 };
   const world = await missedFor(DAY, app);
-  world.healer.take({ kind: 'gone', uid: world.podsOf(app)[1]?.uid ?? assert.fail() });
+  world.leader.take({ kind: 'gone', uid: world.podsOf(app)[1]?.uid ?? assert.fail() });
   await world.clock.advanceAsync(MINUTE);
   assert.deepEqual(world.deleted, []);
 });
@@ -474,7 +477,7 @@ test('without the guard, the right or Vault, nothing is deleted, until they are 
     const world = await missedFor(MINUTE, app);
     Object.assign(world, fault);
     await world.clock.advanceAsync(10 * MINUTE);
-    assert.deepEqual([world.deleted, world.counted], [[], 0]);
+    assert.deepEqual([world.deleted, await world.counted()], [[], 0]);
     assert.match(world.remedyOf(app), holdsBack(hold));
     assert.ok(world.requests.length < 360);
     Object.assign(world, { hasGuard: true, hasVault: true, deletionError: undefined });

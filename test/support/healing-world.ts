@@ -1,21 +1,24 @@
 /** A cluster on virtual time, whose workloads recreate their pods, with a controller that heals. */
 import assert from 'node:assert/strict';
 import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
-import { Healer } from '../../src/controller/healing/healer.ts';
+import { startWorkloads, type Workloads } from '../../src/controller/workloads/workloads.ts';
 import { pause } from '../../src/shared/base/clock.ts';
 import type { KubeClient, KubeRequest } from '../../src/shared/kube/api/kube-client.ts';
 import { FinalKubeError, type KubeError } from '../../src/shared/kube/api/kube-error.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
+import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import type { KubeObject } from './chart/rendered-chart.ts';
 import { deniedList } from './kube/rbac-denial.ts';
+import { grants } from './rollouts/rollout-world.ts';
 import { virtualClock } from './virtual-clock.ts';
 
 const GUARD_DENIAL = 'the controllers of kubernetes-vault may change only a pod that they name';
 
 export const START_MS = 20_000;
 const GRACE_MS = 5_000;
+const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
 export interface App {
@@ -73,13 +76,13 @@ export class HealingWorld {
   hasGuard = true;
   hasVault = true;
   latencyMs = 20;
-  counted = 0;
   mostInFlight = 0;
   /** Replaces the answer to a deletion, which takes effect only if the error is retryable. */
   deletionError: KubeError | undefined;
   /** Is called after each change of a pod. */
   onChange: (pod: SimPod) => void = () => {};
-  healer!: Healer;
+  leader!: Workloads;
+  readonly #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #inFlight = 0;
   #made = 0;
   #term = new AbortController();
@@ -90,27 +93,39 @@ export class HealingWorld {
     this.#term = new AbortController();
     const { clock } = this;
     const kube = { json: (request: KubeRequest) => this.#answer(request) } as KubeClient;
-    const settings = { kubernetes: { serviceNamespace: 'kubernetes-vault' } };
-    this.healer = new Healer({
+    const usual = grants();
+    const settings = {
+      ...usual,
+      rollouts: { ...usual.rollouts, enabled: false },
+      healing: { enabled: true },
+      kubernetes: { serviceNamespace: 'kubernetes-vault', watch: { kind: 'matching', regex: /./ } },
+    } as const;
+    this.leader = startWorkloads({
+      settings,
       kube,
       clock,
+      random: () => 0,
+      metrics: this.#metrics,
       policy: new PolicyProbe({ client: kube, clock, variables: {}, settings }),
       logger: SILENT,
       write: (notice) => this.notices.push(notice),
       confirmPods: async () => true,
+      vault: { send: () => assert.fail('only rollouts read Vault'), close() {} },
       hasVault: async () => this.hasVault,
-      initImages: { findFailedPod: () => false },
-      obsoletePods: () => new Map(),
-      deadlines: () => new Map(),
-      corrections: () => new Map(),
-      checkNamedVersions: async () => 'readable',
-      onOutdated() {},
-      onReplace: () => void this.counted++,
+      mayCheck: () => true,
+      isTokenGone: () => false,
+      onObsolete() {},
     });
-    this.healer.take({ kind: 'sync-started' });
+    this.leader.take({ kind: 'sync-started' });
     for (const pod of this.pods.values()) this.#report(pod);
-    this.healer.take({ kind: 'sync-finished' });
-    this.healer.lead({ signal: this.#term.signal, isValid: () => true });
+    this.leader.take({ kind: 'sync-finished' });
+    this.leader.lead({ signal: this.#term.signal, isValid: () => true });
+  }
+
+  /** The deletions that the metrics of all leaders have counted. */
+  async counted(): Promise<number> {
+    const [sample] = (await this.#metrics.delivery.replacedPods.get()).values;
+    return sample?.value ?? 0;
   }
 
   deploy(app: App): App {
@@ -132,7 +147,7 @@ export class HealingWorld {
   }
 
   remedyOf(app: App): string {
-    return String(this.healer.remedyFor((this.missedOf(app)[0] ?? assert.fail()).uid));
+    return String(this.leader.remedyFor((this.missedOf(app)[0] ?? assert.fail()).uid));
   }
 
   change(pod: SimPod, change: Partial<SimPod>): void {
@@ -172,7 +187,7 @@ export class HealingWorld {
     if (pod.isOnLostNode) return;
     this.#after(GRACE_MS, () => {
       this.pods.delete(pod.uid);
-      this.healer.take({ kind: 'gone', uid: pod.uid });
+      this.leader.take({ kind: 'gone', uid: pod.uid });
       if (app.kind !== undefined) this.#after(2_000, () => replace(pod.name));
     });
   }
@@ -184,7 +199,7 @@ export class HealingWorld {
   #report(pod: SimPod): void {
     const eligibility = { authorization: undefined, allowLoopback: false };
     const facts = decodeWatchedPod(jsonOf(pod), eligibility, false, true) ?? assert.fail();
-    this.healer?.take({ kind: 'pod', facts });
+    this.leader?.take({ kind: 'pod', facts });
   }
 
   #workloadOf(app: App): KubeObject {

@@ -4,18 +4,17 @@ import type { PodMaker } from '../../bench/mix/objects.ts';
 import { likeSetup } from '../../bench/mix/settings.ts';
 import { standIns } from '../../bench/mix/stand-ins.ts';
 import { createDelivery, keepTokensAlive } from '../../src/bin/controller/delivery.ts';
-import { startHealing } from '../../src/bin/controller/healing.ts';
-import { watchInjection } from '../../src/bin/controller/injection.ts';
 import { podReadiness, watchPods } from '../../src/bin/controller/pod-watch.ts';
-import { startRollouts } from '../../src/bin/controller/rollouts.ts';
 import type { ControllerVault } from '../../src/bin/controller/vault.ts';
 import { watchState } from '../../src/bin/controller/watch-state.ts';
+import { manageWorkloads } from '../../src/bin/controller/workloads.ts';
 import { ReverseConnections } from '../../src/controller/delivery/reverse-connections.ts';
 import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
 import { VariablesMonitor } from '../../src/controller/freshness/variables.ts';
 import { createLog } from '../../src/shared/base/logger.ts';
 import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { kubeletVersions } from '../../src/shared/kube/kubelet-versions.ts';
+import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
 import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import type { VaultClient } from '../../src/shared/vault/client/vault-client.ts';
 import { ask } from '../embedded/in-memory.ts';
@@ -61,10 +60,13 @@ export function largeCluster(pods: number, makePod: PodMaker) {
   const context = { ...basics, ...watchState(basics) };
 
   const versionOf = kubeletVersions(kube, clock);
-  const injection = watchInjection(context, ignore);
-  const { policy, obsoletePods, initImages } = injection;
+  const policy = new PolicyProbe({ ...context, client: kube });
   const tokens = keepTokensAlive(context, vault);
-  const rollouts = startRollouts(context, vault, tokens, injection, ignore);
+  const workloads = manageWorkloads(context, vault, tokens, {
+    policy,
+    write: ignore,
+    onObsolete: ignore,
+  });
   const reverse = new ReverseConnections(clock);
   const delivery = createDelivery(context, vault, { report: ignore, policy }, versionOf, reverse);
   const freshness = new FreshnessMonitor({
@@ -77,17 +79,16 @@ export function largeCluster(pods: number, makePod: PodMaker) {
     listWriters: never,
     scope: { includes: () => true },
   });
-  const healer = startHealing(context, vault, injection, ignore, rollouts);
   const appVariables = new VariablesMonitor(versionOf, ignore);
-  const workers = [obsoletePods, healer, delivery, tokens, freshness, appVariables, rollouts];
+  const workers = [workloads, delivery, tokens, freshness, appVariables];
   const term = { signal: new AbortController().signal, isValid: () => true };
   for (const worker of workers) worker?.lead(term);
 
   return {
-    rollouts,
+    rollouts: workloads.rollouts,
     start(): void {
       watchPods(context, podReadiness(), (event) => {
-        for (const worker of [initImages, ...workers]) worker?.take(event);
+        for (const worker of workers) worker?.take(event);
       });
     },
     advanceSeconds: (seconds: number) => virtual.advanceAsync(seconds * 1_000),

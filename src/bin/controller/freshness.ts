@@ -6,9 +6,7 @@ import { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
 import { followProbeWarnings } from '../../controller/freshness/probe-warnings.ts';
 import type { TokenKeepAlive } from '../../controller/freshness/problems.ts';
 import { listWriters } from '../../controller/freshness/writers/deployments.ts';
-import type { Healer } from '../../controller/healing/healer.ts';
-import { findReplacement } from '../../controller/healing/replacement.ts';
-import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
+import type { Workloads } from '../../controller/workloads/workloads.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
@@ -20,8 +18,7 @@ export function monitorFreshness(
   tokens: TokenKeepAlive,
   write: (notice: PodNotice) => void,
   reverse: ReverseConnections,
-  rollouts: RolloutController | undefined,
-  healer: Healer | undefined,
+  { rollouts, replacementOf }: Workloads,
 ): FreshnessMonitor {
   const { settings, kube, clock, random, logger, metrics } = context;
   const scope = podScope(settings.kubernetes.watch);
@@ -39,7 +36,7 @@ export function monitorFreshness(
       const leader = { canUseVault: canUseVault() };
       return askSidecar(sidecar, { clock, reverse, signal, leader, listsSecrets });
     },
-    replacementOf: rollouts && ((uid) => findReplacement(uid, rollouts, healer)),
+    replacementOf: rollouts && replacementOf,
     onSecrets: rollouts?.takeChanges.bind(rollouts),
     followWarnings: (onWarning, signal) =>
       followProbeWarnings({ ...context, scope }, onWarning, signal),

@@ -1,10 +1,12 @@
 import { ReverseConnections } from '../../controller/delivery/reverse-connections.ts';
 import { VariablesMonitor } from '../../controller/freshness/variables.ts';
 import { PodIndex } from '../../controller/status/collect/pod-index.ts';
+import type { WorkloadsDeps } from '../../controller/workloads/workloads.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
 import type { PodEvent } from '../../shared/kube/pod-facts.ts';
+import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import type { ReadinessCheck } from '../../shared/telemetry/health.ts';
 import { MemoryMonitor } from '../../shared/telemetry/memory-monitor.ts';
 import { registerCertificateMetrics } from '../../shared/telemetry/metrics/certificate-expiry.ts';
@@ -13,14 +15,12 @@ import { type ControllerDeps, createControllerContext } from './context.ts';
 import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startMonitoredElection } from './fitness.ts';
 import { monitorFreshness } from './freshness.ts';
-import { startHealing } from './healing.ts';
-import { watchInjection } from './injection.ts';
 import { serveMetrics } from './metrics.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
 import { serveReversePort } from './reverse-port.ts';
-import { startRollouts } from './rollouts.ts';
 import { serveStatus } from './status.ts';
 import { openVault } from './vault.ts';
+import { manageWorkloads } from './workloads.ts';
 
 export interface Controller {
   /** @throws CaFetchError, InvalidTokenError: errors that only a restart can fix */
@@ -57,25 +57,26 @@ export async function startController(
 
   const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
   const reverse = starting.use(new ReverseConnections(context.clock));
-  const injection = watchInjection(context, (uid, why) => delivery.noteObsolete(uid, why));
-  const obsoletePods = starting.use(injection.obsoletePods);
+  const { report, write, history } = reporting;
+  const policy = new PolicyProbe({ ...context, client: context.kube });
   const tokens = starting.use(keepTokensAlive(context, vault));
-  const rollouts = starting.use(startRollouts(context, vault, tokens, injection, reporting.write));
-  const healer = starting.use(startHealing(context, vault, injection, reporting.write, rollouts));
-  const healingRemedy = (uid: string) => healer?.remedyFor(uid);
-  const reports = { report: reporting.report, policy: injection.policy, healingRemedy };
+  const onObsolete: WorkloadsDeps['onObsolete'] = (uid, why) => delivery.noteObsolete(uid, why);
+  const workloads = starting.use(
+    manageWorkloads(context, vault, tokens, { policy, write, onObsolete }),
+  );
+  const { rollouts, obsoletePods } = workloads;
+  const reports = { report, policy, healingRemedy: workloads.remedyFor };
   const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
   const freshness = starting.use(
-    monitorFreshness(context, vault.contact, tokens, reporting.write, reverse, rollouts, healer),
+    monitorFreshness(context, vault.contact, tokens, write, reverse, workloads),
   );
   const oldestChecks = () => ({ ...rollouts?.oldestChecks(), sidecars: freshness.oldestCheck() });
   registerCheckMetrics(context.metrics, oldestChecks);
-  const appVariables = starting.use(new VariablesMonitor(kubeletVersionOf, reporting.write));
-  const workers = [obsoletePods, healer, delivery, tokens, freshness, appVariables, rollouts];
+  const appVariables = starting.use(new VariablesMonitor(kubeletVersionOf, write));
+  const workers = [workloads, delivery, tokens, freshness, appVariables];
   const onTerm = (term: Term) => {
     for (const worker of workers) worker?.lead(term);
   };
-  const { write, history } = reporting;
   const { election, roster, fitness } = starting.use(
     await startMonitoredElection({ ...context, onTerm, vault: vault.contact, write }),
   );
@@ -91,7 +92,7 @@ export async function startController(
 
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {
-    for (const worker of [injection.initImages, ...workers, podIndex]) worker?.take(event);
+    for (const worker of [...workers, podIndex]) worker?.take(event);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
   starting.use(watchPods(context, pods, onPodEvent));

@@ -1,14 +1,9 @@
 import assert from 'node:assert/strict';
 import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
-import { ObsoletePods } from '../../../src/controller/delivery/obsolete-pods.ts';
-import { InitImages } from '../../../src/controller/disruption/init-images.ts';
 import { problemsWithoutSidecar } from '../../../src/controller/freshness/problems.ts';
-import { Healer } from '../../../src/controller/healing/healer.ts';
-import { findReplacement } from '../../../src/controller/healing/replacement.ts';
 import type { GrantSettings } from '../../../src/controller/rollouts/granted-paths.ts';
-import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
 import { problemsOf } from '../../../src/controller/rollouts/report/problems.ts';
-import { RolloutController } from '../../../src/controller/rollouts/rollout-controller.ts';
+import { startWorkloads, type Workloads } from '../../../src/controller/workloads/workloads.ts';
 import { every } from '../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../src/shared/base/pattern.ts';
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
@@ -98,7 +93,6 @@ export class RolloutWorld {
   readonly secrets = new ModelSecrets(this.clock);
   /** Sees each request to the API server first, and may throw. */
   intercept = (_request: KubeRequest): void => {};
-  readonly #intervalMs: number;
   /** The state of each pod that the controller knows. */
   readonly #sentPods = new Map<string, string>();
   /** The last result of `problemOf` in this term, by the pod's UID. */
@@ -106,27 +100,23 @@ export class RolloutWorld {
   #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #term = new AbortController();
   #isTermValid = true;
-  #rollouts: RolloutController | undefined;
-  #healer: Healer | undefined;
-  #obsoletePods: ObsoletePods | undefined;
-  #initImages: InitImages | undefined;
+  #leader: Workloads | undefined;
   readonly #random = seededRandom(1);
   readonly heals: boolean;
   readonly #settings = grants();
 
   /** Without `rotates`, no lease is long enough for rollouts. */
   constructor(intervalSeconds = 60, { heals = false, rotates = true, settings = {} } = {}) {
-    Object.assign(this.#settings.rollouts, settings);
+    Object.assign(this.#settings.rollouts, settings, { intervalMs: intervalSeconds * 1_000 });
     this.heals = heals;
     if (!rotates) Object.assign(this.#settings.rollouts, { minLifetimeMs: 1e12 });
-    this.#intervalMs = intervalSeconds * 1_000;
     every(this.clock, 1_000, () => {
       for (const workload of this.workloads) workload.step();
       this.#sendPodEvents();
     });
     every(this.clock, 30_000, () => {
       for (const [writer, changes] of this.secrets.reports())
-        this.#rollouts?.takeChanges(writer, changes);
+        this.#leader?.rollouts?.takeChanges(writer, changes);
     });
     this.newLeader();
   }
@@ -171,34 +161,20 @@ export class RolloutWorld {
         return current.address !== leadersAddress && current.address;
       },
     } as const;
-    const confirmPods = async () => !this.isWatchBehind;
-    const obsoletePods = new ObsoletePods({ clock, policy, onVerdict() {} });
-    const initImages = new InitImages(clock, obsoletePods);
-    [this.#obsoletePods, this.#initImages] = [obsoletePods, initImages];
-    if (this.heals) {
-      this.#healer = new Healer({
-        ...{ clock, logger: log.logger, kube, write, onReplace() {} },
-        ...{ policy, initImages, confirmPods, obsoletePods: () => obsoletePods.found() },
-        hasVault: async () => !kv.isDown,
-        checkNamedVersions: (uid, signal) =>
-          (this.#rollouts ?? assert.fail()).checkNamedVersions(uid, signal),
-        onOutdated: (workload) => this.#rollouts?.refetch(workload),
-        corrections: () => this.#rollouts?.corrections() ?? new Map(),
-        deadlines: () => this.#rollouts?.deadlines() ?? new Map(),
-      });
-    }
-    this.#rollouts = new RolloutController({
-      ...{ clock, logger: log.logger, vault: kv.client, intervalMs: this.#intervalMs },
-      settings: this.#settings,
-      hasHealing: this.heals,
+    this.#leader = startWorkloads({
+      ...{ clock, logger: log.logger, metrics, kube, policy, write, vault: kv.client },
+      settings: {
+        ...this.#settings,
+        healing: { enabled: this.heals },
+        kubernetes: { watch: { kind: 'matching', regex: /./ } },
+      },
       random: this.#random,
+      confirmPods: async () => !this.isWatchBehind,
+      hasVault: async () => !kv.isDown,
       mayCheck: (path) => this.mayCheck(path),
-      watch: { kind: 'matching', regex: /./ },
-      ...{ kube, policy, initImages, confirmPods, write },
       isTokenGone: (uid) => this.lostTokens.has(uid),
-      onStart: (cause) => metrics.rollouts.started.inc({ cause }),
+      onObsolete() {},
     });
-    registerRolloutMetrics(metrics, this.#rollouts);
     this.#metrics = metrics;
     this.newTerm();
     this.relist();
@@ -209,8 +185,7 @@ export class RolloutWorld {
     this.killLeader();
     this.#problems.clear();
     this.#term = new AbortController();
-    for (const worker of [this.#obsoletePods, this.#rollouts, this.#healer])
-      worker?.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
+    this.#leader?.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
   }
 
   killLeader = () => this.#term.abort();
@@ -228,11 +203,11 @@ export class RolloutWorld {
     this.#take({ kind: 'sync-finished' });
   }
 
-  hasCheckedAll = () => this.#rollouts?.hasCheckedAll();
+  hasCheckedAll = () => this.#leader?.rollouts?.hasCheckedAll();
 
-  oldestChecks = () => this.#rollouts?.oldestChecks();
+  oldestChecks = () => this.#leader?.rollouts?.oldestChecks();
 
-  followed = () => this.#rollouts?.workloads() ?? [];
+  followed = () => this.#leader?.rollouts?.workloads() ?? [];
 
   /** For each workload: `current`, or its conditions as `STATE REASON`. */
   conditions(): string[] {
@@ -265,8 +240,8 @@ export class RolloutWorld {
   /** What the leader would report about the pod's secrets now. */
   problemOf(workload: ModelWorkload, pod = workload.pods[0]): RunningProblem | undefined {
     const { uid, running } = this.#decode(workload, pod ?? assert.fail());
-    assert.ok(this.#rollouts && typeof running === 'object' && running.kind === 'no-sidecar');
-    const replacement = findReplacement(uid, this.#rollouts, this.#healer);
+    assert.ok(typeof running === 'object' && running.kind === 'no-sidecar');
+    const replacement = this.#leader?.replacementOf(uid);
     if (replacement === 'unknown') return this.#problems.get(uid);
     const problems = problemsWithoutSidecar(
       running,
@@ -285,8 +260,7 @@ export class RolloutWorld {
   }
 
   #take(event: PodEvent): void {
-    for (const worker of [this.#initImages, this.#obsoletePods, this.#rollouts, this.#healer])
-      worker?.take(event);
+    this.#leader?.take(event);
   }
 
   #deletePod(uid: string): object {
