@@ -55,6 +55,7 @@ const EXPIRY_HOLDS: readonly Hold[] = [
   { reason: 'bad-version' },
   { reason: 'no-policy' },
   { reason: 'stale-watch' },
+  { reason: 'shared-budget', subject: 'database' },
   { reason: 'other-address', detail: 'https://valut.example.com:8200' },
   { reason: 'no-init-image', subject: 'report-29384750-x7k2p' },
   { reason: 'later', detail: formatTime(NOW) },

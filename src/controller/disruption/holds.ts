@@ -56,6 +56,8 @@ const EXPECTED = {
   'in-progress': () => WAIT,
   'not-checked': () => WAIT,
   changed: () => WAIT,
+  'shared-budget': ({ detail }) =>
+    forApp`${ONCE} they have replaced the pods of another workload with the same PodDisruptionBudget, ${detail}`,
   // A watch that stays behind has an alert of its own.
   'stale-watch': () =>
     forPlatform`${ONCE} the leader's watch of pods has caught up; if that takes more than a minute, run: ${runnable('kubernetes-vault status')}`,

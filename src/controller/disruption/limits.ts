@@ -7,7 +7,12 @@ import { checkRequirements } from '../../shared/kube/label-selector.ts';
 import type { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { refusesReplacement } from '../../shared/kube/resource-quota.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import type { List, PodDisruptionBudget, ResourceQuota } from '../../shared/wire/kubernetes.ts';
+import type {
+  LabelSelector,
+  List,
+  PodDisruptionBudget,
+  ResourceQuota,
+} from '../../shared/wire/kubernetes.ts';
 import type { Replica } from '../pods/replica.ts';
 
 type Kube = Pick<KubeClient, 'json'>;
@@ -20,7 +25,10 @@ export interface Budget {
   readonly name: string;
   /** Differs for each budget, and changes whenever its status does. */
   readonly state: string;
+  readonly selector: LabelSelector | undefined;
   readonly disruptionsAllowed: number;
+  /** How many pods the leader is stopping in other workloads. `BudgetAccount` sets it. */
+  readonly heldByOthers?: number;
 }
 
 /** These are fetched only for a pod that is about to be stopped. */
@@ -43,7 +51,7 @@ export interface Limits {
 
 export async function budgetsOf(
   kube: Kube,
-  { owner: { namespace }, labels: pairs = [] }: Replica,
+  { owner: { namespace }, labels }: Replica,
   signal: AbortSignal,
 ): Promise<Budget[]> {
   const { items } = await kube.json<List<PodDisruptionBudget>>({
@@ -52,16 +60,25 @@ export async function budgetsOf(
     parse: parseTenantJson,
     signal,
   });
-  const labels = Object.fromEntries(pairs);
-  // A budget without a selector covers no pod, and one with an empty selector covers all.
-  const covers = ({ spec }: PodDisruptionBudget) =>
-    spec?.selector && checkRequirements(spec.selector, labels).every(({ isMet }) => isMet);
-  return (items ?? []).filter(covers).map(({ metadata = {}, status }) => ({
+  const covering = (items ?? []).filter(({ spec }) => coversLabels(spec?.selector, labels));
+  return covering.map(({ metadata = {}, spec, status }) => ({
+    selector: spec?.selector,
     name: metadata.name ?? '',
     state: `${metadata.uid} ${metadata.resourceVersion}`,
     disruptionsAllowed:
       status?.observedGeneration === metadata.generation ? (status?.disruptionsAllowed ?? 0) : 0,
   }));
+}
+
+/** A budget without a selector covers no pod, and one with an empty selector covers all. */
+export function coversLabels(
+  selector: Budget['selector'],
+  labels: Replica['labels'] = [],
+): boolean {
+  return (
+    Boolean(selector) &&
+    checkRequirements(selector, Object.fromEntries(labels)).every(({ isMet }) => isMet)
+  );
 }
 
 /** Returns the names of the quotas that would refuse the pod's replacement. */

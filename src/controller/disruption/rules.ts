@@ -182,6 +182,12 @@ export const RULES: readonly Rule[] = [
     test: ({ limits: { exceededQuotas: [subject] = [] } }) =>
       subject !== undefined && { reason: 'over-quota', subject },
   },
+  // The leader is stopping pods of another workload, and a PodDisruptionBudget that covers both has no room for more.
+  {
+    needs: 'budgets',
+    test: competesForBudget,
+    except: { correction: IS_THE_REPAIR, down: COSTS_NOTHING },
+  },
   // A PodDisruptionBudget doesn't allow the disruption.
   {
     needs: 'budgets',
@@ -257,8 +263,24 @@ function casesOf(disruption: Disruption): Case[] {
   return [...cases, 'rollout'];
 }
 
-function exceedsBudget({ method, facts, limits }: Disruption): Maybe<Hold> {
-  const stops = method === 'rollout' ? (facts?.maxUnavailable ?? 1) : 1;
-  const budget = limits.budgets?.find(({ disruptionsAllowed }) => disruptionsAllowed < stops);
+/** A secret that is about to expire can't wait for another workload. */
+function competesForBudget(disruption: Disruption): Maybe<Hold> {
+  const { limits, life, now } = disruption;
+  if (life !== undefined && life.latestStopAt <= now) return false;
+  const budget = limits.budgets?.find(
+    ({ disruptionsAllowed, heldByOthers = 0 }) =>
+      heldByOthers > 0 && disruptionsAllowed - heldByOthers < podsStoppedBy(disruption),
+  );
+  return budget && { reason: 'shared-budget', subject: budget.name };
+}
+
+function exceedsBudget(disruption: Disruption): Maybe<Hold> {
+  const budget = disruption.limits.budgets?.find(
+    ({ disruptionsAllowed }) => disruptionsAllowed < podsStoppedBy(disruption),
+  );
   return budget && { reason: 'budget', subject: budget.name };
+}
+
+function podsStoppedBy({ method, facts }: Disruption): number {
+  return method === 'rollout' ? (facts?.maxUnavailable ?? 1) : 1;
 }

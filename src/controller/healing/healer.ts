@@ -4,7 +4,6 @@ import { pause } from '../../shared/base/clock.ts';
 import { interned } from '../../shared/base/compact.ts';
 import { formatTime } from '../../shared/base/duration.ts';
 import type { Term } from '../../shared/base/term.ts';
-import { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import { ownerKey } from '../../shared/kube/owner.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
@@ -24,7 +23,6 @@ interface Workload {
 }
 
 const ROUND_MS = 1_000;
-const MAX_SPENT_BUDGETS = 1_000;
 
 /**
  * Deletes the pods that the admission policy has missed or that are obsolete, those whose lease or certificate is running
@@ -37,9 +35,9 @@ export class Healer extends PodKeeper<Replica, Disposable> {
   /** The few that have a `healing`. */
   readonly #active = new Map<string, Workload>();
 
-  constructor(deps: Omit<HealingDeps, 'spentBudgets'>) {
+  constructor(deps: HealingDeps) {
     super();
-    this.#deps = { ...deps, spentBudgets: new RecentMap(MAX_SPENT_BUDGETS) };
+    this.#deps = deps;
   }
 
   /** What the warning about an obsolete pod should advise, or about a missed one once the admission policy would serve a new one. */

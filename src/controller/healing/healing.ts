@@ -2,12 +2,12 @@ import type { Clock } from '../../shared/base/clock.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
-import type { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { POLICY_LOADING_MS } from '../../shared/kube/policy-probe.ts';
 import { findCause } from '../delivery/missing-container.ts';
 import { ESTABLISHED_MS } from '../disruption/availability.ts';
+import type { BudgetAccount } from '../disruption/budget-account.ts';
 import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
 import { type Hold, holdForFailure, isExpected } from '../disruption/holds.ts';
 import type { InitImages } from '../disruption/init-images.ts';
@@ -36,8 +36,7 @@ export interface HealingDeps extends EventReporterDeps {
   readonly kube: Kube;
   readonly policy: Policy;
   readonly initImages: Pick<InitImages, 'findFailedPod'>;
-  /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
-  readonly spentBudgets: RecentMap<true>;
+  readonly account: BudgetAccount;
   readonly clock: Clock;
   readonly confirmPods: ConfirmPods;
   readonly hasVault: () => Promise<boolean>;
@@ -240,7 +239,7 @@ export class Healing {
     term: Term,
     signal: AbortSignal,
   ): Promise<Hold | undefined> {
-    const { clock, spentBudgets, onOutdated } = this.#deps;
+    const { clock, account, onOutdated } = this.#deps;
     const { pod } = candidate;
     // All rules run again after each answer, because the pods can change in the meantime.
     let hold = this.#findHold(candidate, limits);
@@ -253,13 +252,15 @@ export class Healing {
     }
     if (this.#pods.get(pod.uid) !== pod) return undefined;
     if (hold || !term.isValid(clock.now())) return hold;
-    await this.#delete(candidate, signal);
-    for (const { state } of limits.budgets ?? []) spentBudgets.set(state, true);
+    const share = { owner: pod.owner, labels: pod.labels, pods: pod.isReady ? 1 : 0 };
+    await account.holding(share, () => this.#delete(candidate, signal));
+    account.noteDeletion(limits.budgets ?? []);
     return undefined;
   }
 
   #findHold(candidate: Candidate, limits: Partial<Limits>): Hold | undefined {
-    const { clock } = this.#deps;
+    const { clock, account } = this.#deps;
+    const budgets = limits.budgets && account.balance(limits.budgets, candidate.pod.owner);
     const hasNoTurn = this.#earlyDeletions.allowsAt(clock.now()) > clock.now();
     const isThrottled = hasNoTurn && this.#isEarly(candidate);
     return findHold({
@@ -268,7 +269,7 @@ export class Healing {
       targets: [candidate.pod],
       pods: this.#all(),
       facts: this.facts,
-      limits,
+      limits: budgets ? { ...limits, budgets } : limits,
       history: { last: this.#last, isMissedAgain: this.#isMissedAgain, isThrottled },
       now: clock.wallClock(),
     });
@@ -276,7 +277,7 @@ export class Healing {
 
   /** @throws KubeError; the signal's reason */
   #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
-    const { kube, policy, initImages, hasVault, checkNamedVersions, spentBudgets } = this.#deps;
+    const { kube, policy, initImages, hasVault, checkNamedVersions } = this.#deps;
     const known = { namespace: pod.owner.namespace, selector: this.facts?.selector ?? '' };
     const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
       hasVault,
@@ -286,10 +287,7 @@ export class Healing {
       podWithBadInitImage: async () => initImages.findFailedPod(pod, this.facts),
       isNodeTainted: () => isNodeTainted(kube, pod),
       exceededQuotas: () => exceededQuotasOf(kube, pod, signal),
-      budgets: async () =>
-        (await budgetsOf(kube, pod, signal)).map((one) =>
-          spentBudgets.has(one.state) ? { ...one, disruptionsAllowed: 0 } : one,
-        ),
+      budgets: () => budgetsOf(kube, pod, signal),
       isGuarded: () => isGuarded(kube, { namespace: pod.owner.namespace, name: pod.name }, signal),
       arePodsConfirmed: () => this.#deps.confirmPods({ ...known, pods: this.#all() }, signal),
     };

@@ -6,8 +6,10 @@ import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import type { Writer } from '../../shared/kube/writer-access.ts';
 import { namespaceOf, type SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { BudgetAccount, Share } from '../disruption/budget-account.ts';
 import type { ConfirmPods } from '../disruption/known-pods.ts';
 import type { Limits } from '../disruption/limits.ts';
+import { holdsShare, shareOf } from './decide/budget-share.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import { pace } from './decide/pacing.ts';
 import type { Correction, WorkloadStatus } from './decide/workload-status.ts';
@@ -35,6 +37,7 @@ export interface ReconcilerDeps
     Pick<FetcherDeps, 'policy' | 'initImages'> {
   readonly settings: GrantSettings;
   readonly confirmPods: ConfirmPods;
+  readonly account: BudgetAccount;
   /** The setting `healing.enabled`. */
   readonly hasHealing: boolean;
   /** Whether the controllers have found that the token of the pod with this UID no longer exists. */
@@ -174,6 +177,12 @@ export class Reconciler implements Disposable {
 
   refetch(owner: Owner): void {
     this.#workloads.get(owner)?.refetch();
+  }
+
+  sharesIn(namespace: string): Share[] {
+    const now = this.#deps.clock.wallClock();
+    const workloads = this.#workloads.inNamespace(namespace).map(({ known }) => known);
+    return workloads.filter((one) => holdsShare(one, now)).map(shareOf);
   }
 
   workloads(): KnownWorkload[] {
@@ -327,6 +336,7 @@ export class Reconciler implements Disposable {
   #evaluate(workload: TrackedWorkload): WorkloadStatus {
     const { known } = workload;
     const before = known.revisions;
+    workload.updateBudgets(this.#deps.account);
     const status = workload.evaluate(this.#evidence, this.#deps.clock.wallClock());
     if (known.revisions !== before) this.#recorder.markChanged(known.owner.namespace);
     const current = known.revisions.at(-1);

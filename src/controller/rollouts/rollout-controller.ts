@@ -6,6 +6,7 @@ import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import type { Writer } from '../../shared/kube/writer-access.ts';
 import type { OldestChecks } from '../../shared/telemetry/metrics/oldest-checks.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { Share } from '../disruption/budget-account.ts';
 import type { Limits } from '../disruption/limits.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import type { Correction } from './decide/workload-status.ts';
@@ -73,6 +74,11 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
       ? [pod]
       : [...neighbours].filter(({ owner }) => ownerKey(owner) === ownerKey(pod.owner));
     return (await this.work?.checkNamedVersions(pods, signal)) ?? 'unknown';
+  }
+
+  /** What the namespace's rollouts take from its PodDisruptionBudgets. */
+  sharesIn(namespace: string): readonly Share[] {
+    return this.work?.sharesIn(namespace) ?? [];
   }
 
   /** Workloads are not watched, so this is how the leader learns of a change before its next interval. */

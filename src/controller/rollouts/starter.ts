@@ -6,8 +6,10 @@ import {
   vaultFailure,
 } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
+import type { BudgetAccount } from '../disruption/budget-account.ts';
 import type { ConfirmPods } from '../disruption/known-pods.ts';
 import { otherAddressOf, type Policy } from '../disruption/limits.ts';
+import { shareOf } from './decide/budget-share.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
 import type { KnownWorkload } from './known-workload.ts';
@@ -23,6 +25,7 @@ interface StarterDeps extends Pick<PollerDeps, 'vault' | 'clock' | 'intervalMs'>
   readonly kube: Kube;
   readonly policy: Policy;
   readonly confirmPods: ConfirmPods;
+  readonly account: BudgetAccount;
   readonly term: Term;
   readonly poller: VersionPoller;
   readonly fetcher: Fetcher;
@@ -80,7 +83,7 @@ export class Starter {
   }
 
   async #start(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
-    const { kube, clock, intervalMs, term, fetcher, onStarted } = this.#deps;
+    const { kube, clock, intervalMs, term, fetcher, account, onStarted } = this.#deps;
     const { known } = workload;
     const { owner, status: paced } = known;
 
@@ -103,10 +106,12 @@ export class Starter {
       }
       if (await this.#wouldStopUnconfirmedPod(known, signal))
         return this.#backOff(workload, { state: 'waiting', reason: 'stale-watch' }, RETRY_MS);
-      if (!term.isValid(clock.now())) return;
+      if (!(term.isValid(clock.now()) && this.#isBudgetStillFree(workload))) return;
       const versionsAnnotation = formatVersionsAnnotation(changes, isReady);
       const desired = { resourceVersion: known.facts.resourceVersion, versionsAnnotation };
-      const patched = await patchVersionsAnnotation(kube, owner, desired, signal);
+      const patched = await account.holding(shareOf(known), () =>
+        patchVersionsAnnotation(kube, owner, desired, signal),
+      );
       workload.setPatched(patched, changes, clock.wallClock());
     } catch (error) {
       const failure = asKubeError(error);
@@ -153,6 +158,14 @@ export class Starter {
   ): Promise<boolean> {
     if (!facts?.maxUnavailable) return false;
     return !(await this.#deps.confirmPods({ namespace, selector: facts.selector, pods }, signal));
+  }
+
+  /** Another rollout, or a deletion, may have taken a budget since the rules last ran. */
+  #isBudgetStillFree(workload: TrackedWorkload): boolean {
+    const { known } = workload;
+    if (!known.limits?.budgets?.length) return true;
+    this.#deps.evaluate(workload);
+    return known.status.progress.state === 'due';
   }
 
   #awaitVault(workload: TrackedWorkload, error: string): void {

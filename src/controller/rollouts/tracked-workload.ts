@@ -6,6 +6,8 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import { canRollOut, kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { Blocker } from '../../shared/wire/problems/workloads.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
+import type { BudgetAccount } from '../disruption/budget-account.ts';
+import type { Budget } from '../disruption/limits.ts';
 import { findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
 import { nextRevisions, type WorkloadHistory } from './decide/next-revisions.ts';
@@ -144,6 +146,18 @@ export class TrackedWorkload {
     state.limits = limits;
     state.blocker = facts.blockedBy && { reason: facts.blockedBy };
     this.#isDirty = true;
+  }
+
+  /** Brings the budgets up to date with what the leader is stopping in other workloads. */
+  updateBudgets(account: BudgetAccount): void {
+    const state = this.#state;
+    const before = state.limits?.budgets;
+    if (before === undefined) return;
+    const budgets = account.balance(before, state.owner);
+    const isShared = (some: readonly Budget[]) => some.some(({ heldByOthers }) => heldByOthers);
+    // The status of these budgets is from the time of the other workload's disruption.
+    if (isShared(before) && !isShared(budgets)) this.refetch();
+    else state.limits = { ...state.limits, budgets };
   }
 
   setMissing(now: number): void {

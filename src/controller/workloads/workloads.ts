@@ -12,6 +12,7 @@ import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { Ineligible } from '../delivery/eligibility.ts';
 import { type Injections, ObsoletePods } from '../delivery/obsolete-pods.ts';
+import { BudgetAccount } from '../disruption/budget-account.ts';
 import type { Cause } from '../disruption/disruption.ts';
 import { InitImages } from '../disruption/init-images.ts';
 import type { ConfirmPods } from '../disruption/known-pods.ts';
@@ -64,7 +65,8 @@ export function startWorkloads(deps: WorkloadsDeps): Workloads {
   const { settings, clock, policy } = deps;
   const obsoletePods = new ObsoletePods({ clock, policy, onVerdict: deps.onObsolete });
   const initImages = new InitImages(clock, obsoletePods);
-  const shared = { ...deps, initImages };
+  const account = new BudgetAccount(clock, (namespace) => rollouts?.sharesIn(namespace) ?? []);
+  const shared: SharedDeps = { ...deps, initImages, account };
   const rollouts = settings.rollouts.enabled ? startRollouts(shared) : undefined;
   const healer = settings.healing.enabled
     ? startHealing(shared, obsoletePods, rollouts)
@@ -90,6 +92,7 @@ export function startWorkloads(deps: WorkloadsDeps): Workloads {
 
 interface SharedDeps extends WorkloadsDeps {
   readonly initImages: InitImages;
+  readonly account: BudgetAccount;
 }
 
 function startRollouts(deps: SharedDeps): RolloutController {

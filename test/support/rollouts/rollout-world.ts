@@ -80,6 +80,8 @@ export class RolloutWorld {
   readonly deleted: ModelWorkload['pods'] = [];
   /** The pods that the leader has tried to delete, and that the guard has protected. */
   readonly denied: ModelWorkload['pods'] = [];
+  /** The `maxUnavailable` of a PodDisruptionBudget that covers all pods of the world. */
+  sharedBudget: number | undefined;
   mayCheck = (_path: string) => true;
   hasGuard = true;
   hasPolicy = true;
@@ -203,6 +205,13 @@ export class RolloutWorld {
     this.#take({ kind: 'sync-finished' });
   }
 
+  podsDown(): number {
+    return this.workloads.reduce(
+      (sum, one) => sum + Math.max(0, one.spec.replicas - one.serving().length),
+      0,
+    );
+  }
+
   hasCheckedAll = () => this.#leader?.rollouts?.hasCheckedAll();
 
   oldestChecks = () => this.#leader?.rollouts?.oldestChecks();
@@ -306,10 +315,17 @@ export class RolloutWorld {
     yield Buffer.from(JSON.stringify({ metadata: { resourceVersion: '1' }, items }));
   }
 
-  #budgetOf(workload: ModelWorkload): object[] {
-    const metadata = { name: workload.spec.name, resourceVersion: `${this.clock.now()}` };
-    const status = { disruptionsAllowed: workload.disruptionsAllowed() };
-    return workload.budget === undefined ? [] : [{ metadata, spec: { selector: {} }, status }];
+  #budgetsOf(workloads: readonly ModelWorkload[]): object[] {
+    const budget = (name: string, disruptionsAllowed: number) => ({
+      metadata: { name, resourceVersion: `${this.clock.now()}` },
+      spec: { selector: {} },
+      status: { disruptionsAllowed },
+    });
+    if (this.sharedBudget !== undefined)
+      return [budget('shared', Math.max(0, this.sharedBudget - this.podsDown()))];
+    return workloads
+      .filter((one) => one.budget !== undefined)
+      .map((one) => budget(one.spec.name, one.disruptionsAllowed()));
   }
 
   #answer(request: KubeRequest): object {
@@ -328,7 +344,7 @@ export class RolloutWorld {
       request.path.includes(`/namespaces/${spec.namespace}/`),
     );
     if (request.path.endsWith('/poddisruptionbudgets'))
-      return { items: inNamespace.flatMap((one) => this.#budgetOf(one)) };
+      return { items: this.#budgetsOf(inNamespace) };
     if (request.path.endsWith('/resourcequotas')) return { items: inNamespace.map(quotaOf) };
     if (request.path.endsWith('/nodes')) return {};
     if (request.method === 'DELETE') {

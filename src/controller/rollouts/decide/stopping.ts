@@ -76,6 +76,7 @@ function progressFor({ reason, subject = '', detail = '' }: Hold): Progress {
   if (reason === 'not-checked') return { state: 'due' };
   if (reason === 'last-call' || reason === 'last-pod')
     return { state: 'waiting', reason: 'last-call', time: detail };
+  if (reason === 'shared-budget') return { state: 'waiting', reason, subject };
   if (reason === 'in-progress') return { state: 'waiting', reason: 'member-down' };
   if (reason === 'not-ready' || reason === 'no-replacement')
     return { state: 'outdated', reason: 'member-down' };

@@ -152,8 +152,8 @@ const deleted = (minutes: number) =>
   history({
     last: { uid: 'gone', workload: OWNER, at: ago(minutes), wasReady: true, desiredPods: 3 },
   });
-const budget = (disruptionsAllowed: number) =>
-  limits({ budgets: [{ name: 'web', state: '', disruptionsAllowed }] });
+const budget = (disruptionsAllowed: number, heldByOthers = 0) =>
+  limits({ budgets: [{ name: 'web', state: '', selector: {}, disruptionsAllowed, heldByOthers }] });
 
 const DOWN = pod(unreadyFor(90));
 const JUST_UNREADY: Change = (old) => (old.pod.isReady ? pod(unreadyFor(1))(old) : {});
@@ -228,6 +228,10 @@ const TABLE: Row[] = [
   // Disruption budgets
   ['a budget allows one disruption', [budget(1)], {}],
   ['a budget allows one, and a rollout stops two', [budget(1), workload({ maxUnavailable: 2 })], { budget: ['revocation rollout'] }],
+  ['a budget allows two, and another workload holds one', [budget(2, 1)], {}],
+  ['a budget allows one, which another workload holds', [budget(1, 1)], { 'shared-budget': ['missed deletion', ...EXPIRY, ...REVOCATION, 'change rollout'] }],
+  ['another workload holds the budget, and the pod is down', [budget(1, 1), DOWN], {}],
+  ['another workload holds the budget, and the lease is about to expire', [budget(1, 1), lease(ago(59), 60 * MINUTE)], { 'shared-budget': ['missed deletion'] }],
   ['a budget allows none', [budget(0)], { budget: ['missed deletion', 'expiry deletion', ...REVOCATION] }],
   ['a budget allows none, and the pod has just turned unready', [budget(0), JUST_UNREADY], { budget: ['missed deletion', 'expiry deletion'] }],
   ['a budget allows none, and the pod is down', [budget(0), DOWN], {}],

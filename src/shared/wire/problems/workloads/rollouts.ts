@@ -55,6 +55,10 @@ export const WAITING = {
     forApp`to have no outage, run more replicas than a rollout stops at once`,
   ]),
   'member-down': MEMBER_DOWN,
+  'shared-budget': row(APP, ({ subject }: Held) => [
+    `the rollout waits until the controllers have replaced the pods of another workload with the same PodDisruptionBudget, ${subject}`,
+    forApp`wait`,
+  ]),
 };
 
 export const ROLLING = {
