@@ -58,6 +58,7 @@ const EXPIRY_HOLDS: readonly Hold[] = [
   { reason: 'shared-budget', subject: 'database' },
   { reason: 'other-address', detail: 'https://valut.example.com:8200' },
   { reason: 'no-init-image', subject: 'report-29384750-x7k2p' },
+  { reason: 'no-login' },
   { reason: 'later', detail: formatTime(NOW) },
   { reason: 'same-end' },
   { reason: 'pod-refused' },

@@ -20,7 +20,7 @@ import { podReadiness, watchPods } from './pod-watch.ts';
 import { serveReversePort } from './reverse-port.ts';
 import { serveStatus } from './status.ts';
 import { openVault } from './vault.ts';
-import { manageWorkloads } from './workloads.ts';
+import { manageWorkloads, reportsOfDelivery } from './workloads.ts';
 
 export interface Controller {
   /** @throws CaFetchError, InvalidTokenError: errors that only a restart can fix */
@@ -57,7 +57,7 @@ export async function startController(
 
   const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
   const reverse = starting.use(new ReverseConnections(context.clock));
-  const { report, write, history } = reporting;
+  const { write, history } = reporting;
   const policy = new PolicyProbe({ ...context, client: context.kube });
   const tokens = starting.use(keepTokensAlive(context, vault));
   const onObsolete: WorkloadsDeps['onObsolete'] = (uid, why) => delivery.noteObsolete(uid, why);
@@ -65,7 +65,7 @@ export async function startController(
     manageWorkloads(context, vault, tokens, { policy, write, onObsolete }),
   );
   const { rollouts, obsoletePods } = workloads;
-  const reports = { report, policy, healingRemedy: workloads.remedyFor };
+  const reports = reportsOfDelivery(reporting.report, policy, workloads);
   const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
   const freshness = starting.use(
     monitorFreshness(context, vault.contact, tokens, write, reverse, workloads),

@@ -1,3 +1,4 @@
+import type { ReportDeps } from '../../controller/delivery/reporters/pod-reports.ts';
 import type { KeepAlive } from '../../controller/tokens/keep-alive.ts';
 import {
   startWorkloads,
@@ -22,4 +23,20 @@ export function manageWorkloads(
     mayCheck: (path) => vault.throttle.takePermit('secrets', path),
     isTokenGone: (uid) => tokens?.isGone(uid) ?? false,
   });
+}
+
+/** A delivery shows whether a new pod can log in, and its warnings say what healing does about the pod. */
+export function reportsOfDelivery(
+  report: ReportDeps['report'],
+  policy: ReportDeps['policy'],
+  workloads: Workloads,
+): Omit<ReportDeps, 'clock'> {
+  return {
+    policy,
+    healingRemedy: workloads.remedyFor,
+    report(one) {
+      workloads.takeReport(one);
+      report(one);
+    },
+  };
 }

@@ -16,6 +16,8 @@ import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import {
   describeOtherAddress,
   FINISH_UPGRADE,
+  TRUST_TOKENS,
+  UNTRUSTED_TOKENS,
 } from '../../shared/wire/problems/workloads/rollouts.ts';
 import { AWAIT_RESTORE, describeRestore } from '../../shared/wire/volume-restore.ts';
 import type { Limits } from './limits.ts';
@@ -82,6 +84,8 @@ const SIGNS_OF_FAILURE = {
     forPlatform`${ONCE} they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`,
   'no-init-image': ({ detail, kubectl }) =>
     forPlatform`${ONCE} a new pod can run the init image of kubernetes-vault, which the pod ${detail} could not; to see why, run: ${kubectl(`describe pod ${detail}`)}`,
+  'no-login': () =>
+    forPlatform`${ONCE} a new pod has logged in, because ${UNTRUSTED_TOKENS}; ${TRUST_TOKENS}`,
   'no-policy': () =>
     forPlatform`${ONCE} the admission policy is in effect again (an upgrade of the chart restores it)`,
   'other-address': ({ detail }) =>

@@ -41,6 +41,8 @@ export interface Limits {
   readonly otherAddress: string | false;
   /** The name of a pod that can't run the init image that the replacement would get. */
   readonly podWithBadInitImage: string | false;
+  /** Vault has refused a new pod's service account token, for a reason that would meet the replacement too. */
+  readonly isLoginRefused: boolean;
   readonly isNodeTainted: boolean;
   readonly exceededQuotas: readonly string[];
   readonly budgets: readonly Budget[];

@@ -169,6 +169,12 @@ export const RULES: readonly Rule[] = [
       typeof subject === 'string' && { reason: 'no-init-image', subject },
     except: { obsolete: 'its replacement shows whether the corrected image works' },
   },
+  // Vault can't verify the service account tokens of new pods, and no pod has logged in since.
+  {
+    needs: 'isLoginRefused',
+    test: ({ limits }) => limits.isLoginRefused && { reason: 'no-login' },
+    except: { expired: 'it no longer works, and its replacement shows whether Vault was repaired' },
+  },
   // Its DaemonSet doesn't tolerate a `NoSchedule` taint of its node.
   {
     needs: 'isNodeTainted',

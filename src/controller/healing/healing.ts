@@ -21,6 +21,7 @@ import {
   otherAddressOf,
   type Policy,
 } from '../disruption/limits.ts';
+import type { Logins } from '../disruption/logins.ts';
 import { isOverdue } from '../disruption/other-pods.ts';
 import { findHold } from '../disruption/rules.ts';
 import type { Replica } from '../pods/replica.ts';
@@ -36,6 +37,7 @@ export interface HealingDeps extends EventReporterDeps {
   readonly kube: Kube;
   readonly policy: Policy;
   readonly initImages: Pick<InitImages, 'findFailedPod'>;
+  readonly logins: Pick<Logins, 'isRefused'>;
   readonly account: BudgetAccount;
   readonly clock: Clock;
   readonly confirmPods: ConfirmPods;
@@ -277,7 +279,7 @@ export class Healing {
 
   /** @throws KubeError; the signal's reason */
   #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
-    const { kube, policy, initImages, hasVault, checkNamedVersions } = this.#deps;
+    const { kube, policy, initImages, logins, hasVault, checkNamedVersions } = this.#deps;
     const known = { namespace: pod.owner.namespace, selector: this.facts?.selector ?? '' };
     const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
       hasVault,
@@ -285,6 +287,7 @@ export class Healing {
       lacksPolicy: () => lacksPolicy(policy, pod, this.facts),
       otherAddress: () => otherAddressOf(policy, pod, this.facts),
       podWithBadInitImage: async () => initImages.findFailedPod(pod, this.facts),
+      isLoginRefused: async () => logins.isRefused(pod),
       isNodeTainted: () => isNodeTainted(kube, pod),
       exceededQuotas: () => exceededQuotasOf(kube, pod, signal),
       budgets: () => budgetsOf(kube, pod, signal),

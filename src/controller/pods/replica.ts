@@ -43,9 +43,11 @@ export interface Replica {
   readonly missed?: Miss;
   /** For a missed pod, or one whose app waits for our container. Healing can't read an Argo Rollout, so it reads the ReplicaSet. */
   readonly builtInOwner?: Owner;
-  /** Disruption budgets select pods by these. Like the next two fields, they are stored only for a pod that may ever be stopped. */
+  /** Disruption budgets select pods by these. Like the next three fields, they are stored only for a pod that may ever be stopped. */
   readonly labels?: Labels;
   readonly quotaUse?: QuotaUse;
+  /** Where its replacement would log in with its service account. */
+  readonly login?: string | undefined;
   /** A DaemonSet's pod comes back only if it tolerates its node's taints. */
   readonly daemon?: { readonly node: string; readonly tolerations: readonly Toleration[] };
 }
@@ -73,6 +75,7 @@ export function decodeReplica(
     labels: Object.entries(metadata.labels ?? {}),
     // The replacement of a missed pod has the requests of our init container, so its class is not BestEffort.
     quotaUse: decodeQuotaUse(spec, request ? {} : status),
+    login: facts.ourContainer?.login,
     ...(kindOf(owner).isBoundToNode &&
       node && { daemon: { node, tolerations: tolerations ?? [] } }),
   };

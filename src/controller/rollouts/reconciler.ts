@@ -34,7 +34,7 @@ export interface ReconcilerDeps
   extends PollerDeps,
     EventReporterDeps,
     RecorderDeps,
-    Pick<FetcherDeps, 'policy' | 'initImages'> {
+    Pick<FetcherDeps, 'policy' | 'initImages' | 'logins'> {
   readonly settings: GrantSettings;
   readonly confirmPods: ConfirmPods;
   readonly account: BudgetAccount;

@@ -12,11 +12,13 @@ import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { Ineligible } from '../delivery/eligibility.ts';
 import { type Injections, ObsoletePods } from '../delivery/obsolete-pods.ts';
+import type { DeliveryReport } from '../delivery/reporters/delivery-report.ts';
 import { BudgetAccount } from '../disruption/budget-account.ts';
 import type { Cause } from '../disruption/disruption.ts';
 import { InitImages } from '../disruption/init-images.ts';
 import type { ConfirmPods } from '../disruption/known-pods.ts';
 import type { Policy } from '../disruption/limits.ts';
+import { Logins } from '../disruption/logins.ts';
 import type { Replacement } from '../freshness/problems.ts';
 import { Healer } from '../healing/healer.ts';
 import { findReplacement } from '../healing/replacement.ts';
@@ -54,6 +56,7 @@ export interface Workloads extends Disposable {
   readonly rollouts: RolloutController | undefined;
   readonly obsoletePods: ObsoletePods;
   take(event: PodEvent): void;
+  readonly takeReport: (report: DeliveryReport) => void;
   lead(term: Term): void;
   /** What the warning about a missed or obsolete pod should advise. Undefined without `healing.enabled`. */
   readonly remedyFor: (uid: string) => Remedy | undefined;
@@ -65,20 +68,22 @@ export function startWorkloads(deps: WorkloadsDeps): Workloads {
   const { settings, clock, policy } = deps;
   const obsoletePods = new ObsoletePods({ clock, policy, onVerdict: deps.onObsolete });
   const initImages = new InitImages(clock, obsoletePods);
+  const logins = new Logins(clock);
   const account = new BudgetAccount(clock, (namespace) => rollouts?.sharesIn(namespace) ?? []);
-  const shared: SharedDeps = { ...deps, initImages, account };
+  const shared: SharedDeps = { ...deps, initImages, logins, account };
   const rollouts = settings.rollouts.enabled ? startRollouts(shared) : undefined;
   const healer = settings.healing.enabled
     ? startHealing(shared, obsoletePods, rollouts)
     : undefined;
   const workers = [obsoletePods, rollouts, healer].filter((worker) => worker !== undefined);
+  const followers = [initImages, logins, ...workers];
   return {
     rollouts,
     obsoletePods,
     take(event) {
-      initImages.take(event);
-      for (const worker of workers) worker.take(event);
+      for (const follower of followers) follower.take(event);
     },
+    takeReport: (report) => logins.takeReport(report),
     lead(term) {
       for (const worker of workers) worker.lead(term);
     },
@@ -92,6 +97,7 @@ export function startWorkloads(deps: WorkloadsDeps): Workloads {
 
 interface SharedDeps extends WorkloadsDeps {
   readonly initImages: InitImages;
+  readonly logins: Logins;
   readonly account: BudgetAccount;
 }
 

@@ -37,6 +37,15 @@ const MIN_ATTEMPT_TIMEOUT_MS = 2_000;
  */
 const MAX_UNEXPLAINED_REFUSALS = 5;
 
+/** These refusals have nothing to do with the pod's role or service account, so its neighbours would get them too. */
+const OF_THE_MOUNT: readonly VaultError['reason'][] = [
+  'unknown-key',
+  'wrong-signature',
+  'wrong-issuer',
+  'wrong-algorithm',
+  'not-configured',
+];
+
 /**
  * Makes one login request with the service account token. The token's file is read each time, because the kubelet
  * rotates it.
@@ -61,7 +70,8 @@ export async function requestToken(
     }
     if (!(error instanceof RefusedLoginError)) throw error;
     log.debug({ reason: error.message }, 'Vault has refused the service account token');
-    throw new InitError('login-refused', error.advice, { cause: error });
+    const cause = OF_THE_MOUNT.includes(error.reason) ? 'untrusted-token' : undefined;
+    throw new InitError('login-refused', { text: error.advice, cause }, { cause: error });
   }
 }
 

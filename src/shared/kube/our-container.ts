@@ -1,9 +1,17 @@
 /** The image and the Vault address of a pod's init container. A pod keeps both, even if the installation changes. */
 
+import { interned } from '../base/compact.ts';
 import { time } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
-import type { ContainerStatus, ObjectMeta, Pod, PodSpec, PodStatus } from '../wire/kubernetes.ts';
+import type {
+  Container,
+  ContainerStatus,
+  ObjectMeta,
+  Pod,
+  PodSpec,
+  PodStatus,
+} from '../wire/kubernetes.ts';
 import { ownsField } from '../wire/managed-fields.ts';
 import { parseFailure } from '../wire/termination.ts';
 import { hasRun } from './containers.ts';
@@ -20,6 +28,8 @@ export interface OurContainer {
   readonly image: string;
   /** Undefined if the pod has chosen its own Vault. */
   readonly address: string | undefined;
+  /** The Vault and the auth mount at which it logs in with its service account, if it does. */
+  readonly login?: string;
   /** When the pod was created, in milliseconds since the Unix epoch. */
   readonly createdAt: number;
   /** The admission policy has added the container. Otherwise, the pod's manifest declares it. */
@@ -76,11 +86,20 @@ export function decodeOurContainer({
   return {
     image: settingIn(container.image) ?? '',
     address: AGENT_ADDRESS in annotations ? undefined : variable(container, 'VAULT_ADDR'),
+    ...loginOf(container),
     createdAt: time(metadata.creationTimestamp) ?? 0,
     isInjected: name === INJECTED_NAME && !isDeclared(metadata),
     blocksApp: (status.phase === 'Pending' || status.phase === 'Failed') && !hasAppRun,
     ...faultOf(own ?? {}, hasAppRun),
   };
+}
+
+function loginOf(container: Container): Pick<OurContainer, 'login'> {
+  const mount =
+    variable(container, 'VAULT_LOGIN_MOUNT') || (variable(container, 'VAULT_ROLE') && 'kubernetes');
+  if (mount === '') return {};
+  const vault = ['VAULT_ADDR', 'VAULT_NAMESPACE'].map((name) => variable(container, name));
+  return { login: interned([...vault, mount].join(' ')) };
 }
 
 /** A Vault address for a message, without the password that a URL can have. */

@@ -26,8 +26,17 @@ export const VAULT_CAUSES = [
 
 export type VaultCause = (typeof VAULT_CAUSES)[number];
 
-/** The kubelet is too old for variables, no grant can allow a path, or the text suggests a rule for a Vault policy. */
-const CAUSES = ['old-kubelet', 'needs-own-role', 'missing-rule', ...VAULT_CAUSES] as const;
+/**
+ * The kubelet is too old for variables, no grant can allow a path, the text suggests a rule for a Vault policy, or the auth
+ * mount can't verify any new token of the cluster.
+ */
+const CAUSES = [
+  'old-kubelet',
+  'needs-own-role',
+  'missing-rule',
+  'untrusted-token',
+  ...VAULT_CAUSES,
+] as const;
 
 export interface Diagnosis {
   /** For people. It does not mention the grant. */

@@ -299,7 +299,7 @@ test('a rollout that status lists as a problem alerts, with the namespace if its
   const problems = workloads.filter(({ severity }) => severity === 'problem');
   const ofApps = problems.filter(
     ({ reason }) =>
-      !/^(refused|unguarded|halted|no-init-image|no-permission|no-policy|other-address|read-again|pod-not-running)$/.test(
+      !/^(refused|unguarded|halted|no-init-image|no-login|no-permission|no-policy|other-address|read-again|pod-not-running)$/.test(
         reason,
       ),
   );

@@ -13,6 +13,8 @@ export class ModelInstallation {
   leadersAddress: string | undefined = WORKING.address;
   /** The address at which Vault answers. */
   vaultAddress = WORKING.address;
+  /** Whether Vault has the key with which the API server signs the tokens of new pods. */
+  trustsTokens = true;
   /** The images that the registry has. */
   readonly images = new Set([WORKING.image]);
   /** A webhook that changes the image of each new pod. */
@@ -35,6 +37,6 @@ export class ModelInstallation {
   }
 
   works(injected = this.inject()): boolean {
-    return this.canPull(injected) && injected.address === this.vaultAddress;
+    return this.trustsTokens && this.canPull(injected) && injected.address === this.vaultAddress;
   }
 }

@@ -409,7 +409,10 @@ export class ModelWorkload {
     const { name, template, createdAt, init, state, stateSince } = pod;
     const { kind, namespace, name: own } = this.spec;
     const hash = this.hashOf(template);
-    const env = [{ name: 'VAULT_ADDR', value: this.spec.logsInAt ?? pod.injected.address }];
+    const env = [
+      { name: 'VAULT_ADDR', value: this.spec.logsInAt ?? pod.injected.address },
+      { name: 'VAULT_LOGIN_MOUNT', value: 'accounts' },
+    ];
     const owner =
       kind === 'Deployment' ? { kind: 'ReplicaSet', name: `${own}-${hash}` } : { kind, name: own };
     const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';

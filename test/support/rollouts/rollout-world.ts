@@ -13,6 +13,7 @@ import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import type { RunningProblem } from '../../../src/shared/wire/problems/running-pods.ts';
+import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { asPod } from '../kube/pod-json.ts';
 import { seededRandom } from '../seeded-random.ts';
@@ -115,6 +116,7 @@ export class RolloutWorld {
     every(this.clock, 1_000, () => {
       for (const workload of this.workloads) workload.step();
       this.#sendPodEvents();
+      if (!this.installation.trustsTokens) this.#refusePushes();
     });
     every(this.clock, 30_000, () => {
       for (const [writer, changes] of this.secrets.reports())
@@ -270,6 +272,25 @@ export class RolloutWorld {
 
   #take(event: PodEvent): void {
     this.#leader?.take(event);
+  }
+
+  /** Each pod that is starting tells the leader that Vault doesn't know its token's key. */
+  #refusePushes(): void {
+    for (const workload of this.workloads) {
+      for (const pod of workload.pods.filter((one) => workload.hasBrokenInit(one))) {
+        this.#leader?.takeReport({
+          kind: 'push-failed',
+          pod: this.#decode(workload, pod),
+          role: { kind: 'named', name: parseRoleName('web') ?? assert.fail() },
+          symptom: {
+            reason: 'login-refused',
+            text: '',
+            cause: 'untrusted-token',
+            tokenUsed: false,
+          },
+        });
+      }
+    }
   }
 
   #deletePod(uid: string): object {

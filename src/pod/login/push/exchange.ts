@@ -13,7 +13,7 @@ import {
 import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import { type Unwrapped, unwrapSecretId } from '../../../shared/vault/secret-id.ts';
 import { loginAppRole } from '../../../shared/vault/token.ts';
-import type { Answer } from '../../../shared/wire/push-answer.ts';
+import { type Answer, withReason } from '../../../shared/wire/push-answer.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { type RetryDeps, retryUntilDeadline } from '../../base/retry.ts';
 import type { OwnPod } from '../../context/pod.ts';
@@ -145,7 +145,10 @@ async function unwrap(
 
 /** Turns a Vault error, or the refusal of the role_id, into the answer to the push. Any other error is rethrown. */
 function errorAnswer(error: unknown, { tokenUsed, secrets }: Progress): Answer {
-  if (error instanceof InitError) return refusal('login-refused', error.message);
+  if (error instanceof InitError) {
+    const { message, diagnosis } = error;
+    return { ...refusal('login-refused', message), ...(diagnosis.cause && withReason(diagnosis)) };
+  }
   if (!isVaultError(error)) throw error;
   const result = error.retryable ? 'vault-unreachable' : 'login-refused';
   return { result, ...failedRequest(error, secrets), tokenUsed };

@@ -15,6 +15,10 @@ const POD_DOWN = { owner: 'app-unless-outage' } as const;
 export const FINISH_UPGRADE =
   "if the upgrade's controllers don't become ready, correct the address or roll the kubernetes-vault chart back (docs/how-to/upgrading.md#roll-back)";
 
+export const UNTRUSTED_TOKENS = "Vault can't verify the service account tokens of new pods";
+export const TRUST_TOKENS =
+  "if the cluster's signing key has changed, give Vault the new one (docs/how-to/vault-connection.md#rotate-the-clusters-signing-keys)";
+
 export function describeOtherAddress(address: string): string {
   return `an unfinished upgrade of kubernetes-vault gives new pods a different Vault address, ${address}`;
 }
@@ -153,6 +157,10 @@ export const HOLDS = {
   'no-init-image': row(PLATFORM, ({ subject }: Held, { describePod }) => [
     `a rollout would stop a pod whose replacement might not start, because the pod ${subject} could not run the init image of kubernetes-vault`,
     forPlatform`to see why, run ${describePod(subject)}; the rollout starts once the installation is corrected, or a newer pod has run that image`,
+  ]),
+  'no-login': row(PLATFORM, () => [
+    `a rollout would stop a pod whose replacement could not log in, because ${UNTRUSTED_TOKENS}`,
+    forPlatform`${TRUST_TOKENS}; the rollout starts once a new pod has logged in`,
   ]),
   budget: row(POD_DOWN, ({ subject }: Held) => [
     `a rollout would stop more pods than the PodDisruptionBudget ${subject} allows, and they may still work`,
