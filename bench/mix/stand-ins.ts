@@ -1,5 +1,5 @@
 /** An API server that makes up the objects of the usual mix when it is asked. The tests' embedded server keeps the Lease. */
-import { decodeWorkload } from '../../src/controller/rollouts/workload-facts.ts';
+import { decodeWorkload } from '../../src/controller/workloads/observe/workload-facts.ts';
 import { type Clock, systemRandom } from '../../src/shared/base/clock.ts';
 import {
   encodeExpiry,

@@ -7,7 +7,7 @@ export const RESTART = /kubectl rollout restart \S+ -n [\w-]+(?: --field-manager
 export const RESUME = /kubectl rollout resume \S+ -n [\w-]+/;
 export const DELETE_POD = /kubectl delete pod \S+ -n [\w-]+/;
 export const CHECK = quoting(
-  'src/controller/rollouts/report/vault-commands.ts',
+  'src/controller/workloads/report/vault-commands.ts',
   /(vault kv metadata get \S+) /,
   'still shows current_version',
   / (\d+)/,

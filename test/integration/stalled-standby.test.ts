@@ -1,8 +1,8 @@
 /** Three nodes of OpenBao. One standby has stopped replicating, so every newer token and lease looks revoked there. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { listLeases } from '../../src/controller/rollouts/lease-list.ts';
 import { vaultAccessors } from '../../src/controller/tokens/accessors.ts';
+import { listLeases } from '../../src/controller/workloads/observe/lease-list.ts';
 import { systemClock as clock } from '../../src/shared/base/clock.ts';
 import { Secret } from '../../src/shared/base/secret.ts';
 import { createVaultClient, type VaultClient } from '../../src/shared/vault/client/vault-client.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { examinePodLeases } from '../../src/cli/doctor/pod/leases.ts';
 import { examineLeaseMounts } from '../../src/cli/doctor/vault/metadata-rights.ts';
 import { setupTerraform } from '../../src/cli/setup/terraform/terraform.ts';
-import { decodePodWithTokenClaim } from '../../src/controller/tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../src/controller/pods/token-claim.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import { Secret } from '../../src/shared/base/secret.ts';
 import { createVaultClient } from '../../src/shared/vault/client/vault-client.ts';

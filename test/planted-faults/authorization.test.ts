@@ -88,10 +88,10 @@ noticedBy('unit/controller/delivery/namespace-roles', {}, [
   },
 ]);
 
-noticedBy('unit/controller/rollouts/granted-paths', {}, [
+noticedBy('unit/controller/workloads/granted-paths', {}, [
   {
     title: 'lets every namespace follow the paths of one',
-    file: 'src/controller/rollouts/granted-paths.ts',
+    file: 'src/controller/pods/granted-paths.ts',
     from: '.filter(applies)',
     to: '',
   },
@@ -136,7 +136,7 @@ noticedBy('unit/controller/delivery/pod-voice', {}, [
   },
 ]);
 
-noticedBy('unit/controller/rollouts/real-secrets', {}, [
+noticedBy('unit/controller/workloads/real-secrets', {}, [
   {
     title: 'believes any writer',
     file: 'src/shared/kube/writer-access.ts',

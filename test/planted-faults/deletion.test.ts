@@ -2,13 +2,14 @@
 import { join } from 'node:path';
 import { noticedBy } from '../support/planted-fault/planted-fault.ts';
 
-const HEALING = '../healing/healing';
-const OBSOLETE = '../delivery/obsolete-pods';
-const CORRECTION = '../rollouts/decide/correction';
+const HEALING = '../../act/delete-pod';
+const OBSOLETE = '../../observe/obsolete-pods';
+const CORRECTION = '../correction';
+const IMAGES = '../../../pods/init-images';
 
 const fault = (title: string, file: string, from: string, to: string) => ({
   title,
-  file: join('src/controller/disruption', `${file}.ts`),
+  file: join('src/controller/workloads/decide/disruption', `${file}.ts`),
   from,
   to,
 });
@@ -19,8 +20,13 @@ noticedBy('simulation/healing', {}, [
   fault('forgets a StatefulSet without pods', HEALING, 'return !!last &&', 'return false &&'),
   fault('forgets a deletion without an answer', HEALING, '!asKubeError(error).retryable', 'true'),
   fault('deletes without Vault', 'rules', '!limits.hasVault &&', 'false &&'),
-  fault('deletes under a full quota', 'limits', "missed?.started === 'app'", 'false'),
-  fault('spends a budget twice', HEALING, 'spentBudgets.has(one.state)', 'false'),
+  fault('deletes under a full quota', '../../act/limits', "missed?.started === 'app'", 'false'),
+  fault(
+    'spends a budget twice',
+    '../../act/budget-account',
+    'this.#spent.has(budget.state)',
+    'false',
+  ),
   fault(
     'acts on an old decision',
     HEALING,
@@ -42,14 +48,14 @@ noticedBy('simulation/healing', {}, [
   fault('ignores minReadySeconds', 'other-pods', 'facts?.minReadyMs', '0'),
   fault('makes a Job fail', 'rules', 'facts?.isLastAttempt', 'false'),
   fault('interrupts a Job', 'rules', 'kindOf(owner).runsToCompletion', 'false'),
-  fault('deletes a pod annotated by hand', '../pods/replica', 'creators.length > 0', 'false'),
+  fault('deletes a pod annotated by hand', '../../../pods/replica', 'creators.length > 0', 'false'),
 ]);
 
 noticedBy('simulation/broken-upgrade', {}, [
   fault('stops a pod that cannot pull', 'rules', "typeof subject === 'string' &&", 'false &&'),
-  fault('heeds an old stuck pod', 'init-images', 'pod.createdAt >= workedAt &&', ''),
-  fault('forgets a stuck pod at once', 'init-images', 'REMEMBER_MS = 600_000', 'REMEMBER_MS = 0'),
-  fault("trusts a webhook's image", 'init-images', '!image.includes(nameAndTag)', 'true'),
+  fault('heeds an old stuck pod', IMAGES, 'pod.createdAt >= workedAt &&', ''),
+  fault('forgets a stuck pod at once', IMAGES, 'REMEMBER_MS = 600_000', 'REMEMBER_MS = 0'),
+  fault("trusts a webhook's image", IMAGES, '!image.includes(nameAndTag)', 'true'),
   fault(
     'replaces a replacement',
     OBSOLETE,
@@ -65,7 +71,7 @@ noticedBy('simulation/revoked-leases', {}, [
   fault('overrides a budget', 'rules', "'planned-rotation': LIKE", 'revocation: LIKE'),
   fault(
     'trusts a standby',
-    '../rollouts/version-poller',
+    '../../observe/version-poller',
     'await upToDateClient(vault, clock, signal)',
     'await Promise.resolve(vault)',
   ),
@@ -74,7 +80,7 @@ noticedBy('simulation/revoked-leases', {}, [
 noticedBy('simulation/stopping-pods', {}, [
   fault(
     'trusts an old list of leases',
-    '../rollouts/starter',
+    '../../act/roll-out',
     'facts?.maxUnavailable === 0',
     'true',
   ),

@@ -196,55 +196,55 @@ noticedBy('unit/writer/values', {}, [
   },
 ]);
 
-noticedBy('unit/controller/rollouts/writes', {}, [
+noticedBy('unit/controller/workloads/writes', {}, [
   {
     title: 'patches a workload without a last look',
-    file: 'src/controller/rollouts/starter.ts',
+    file: 'src/controller/workloads/act/roll-out.ts',
     from: "if (progress.state !== 'due') return;",
     to: '',
   },
   {
     title: 'writes a record after its term',
-    file: 'src/controller/rollouts/recorder.ts',
+    file: 'src/controller/workloads/act/recorder.ts',
     from: 'if (!term.isValid(clock.now())) return;',
     to: '',
   },
   {
     title: 'claims annotations without the guard',
-    file: 'src/controller/rollouts/fetcher.ts',
+    file: 'src/controller/workloads/observe/fetcher.ts',
     from: '!(await isGuarded(kube, owner, signal)) ||',
     to: '!(await isGuarded(kube, owner, signal), true) ||',
   },
   {
     title: 'claims annotations after its term',
-    file: 'src/controller/rollouts/fetcher.ts',
+    file: 'src/controller/workloads/observe/fetcher.ts',
     from: ' || !this.#term.isValid(clock.now())',
     to: '',
   },
   {
     title: 'keeps the records of namespaces that it does not watch',
-    file: 'src/controller/rollouts/records-api.ts',
+    file: 'src/controller/workloads/act/records-api.ts',
     from: 'podScope(watch).includes(',
     to: 'Boolean(',
   },
   {
     title: "lets an owner's name lead to another namespace",
-    file: 'src/controller/rollouts/workloads-api.ts',
+    file: 'src/controller/workloads/observe/workloads-api.ts',
     from: 'encodeURIComponent(',
     to: '(',
   },
 ]);
 
-noticedBy('unit/controller/rollouts/decide/pins', {}, [
+noticedBy('unit/controller/workloads/decide/pins', {}, [
   {
     title: 'records a version that has never worked as the one to read',
-    file: 'src/controller/rollouts/decide/pins.ts',
+    file: 'src/controller/workloads/decide/pins.ts',
     from: 'if (!revision.hasWorked) return [];',
     to: '',
   },
   {
     title: 'gives the pods that are being replaced the new version',
-    file: 'src/controller/rollouts/decide/pins.ts',
+    file: 'src/controller/workloads/decide/pins.ts',
     from: 'if (revision !== current) return kept;',
     to: '',
   },

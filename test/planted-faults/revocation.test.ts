@@ -166,7 +166,7 @@ noticedBy('unit/controller/tokens/ownership', {}, [
   },
   {
     title: 'takes a new pod of the same name for the old one',
-    file: 'src/controller/tokens/claim.ts',
+    file: 'src/controller/pods/token-claim.ts',
     from: 'pod?.uid === uid',
     to: 'pod !== undefined',
   },

@@ -1,11 +1,11 @@
 /** What the guard leaves of the controllers' right to delete pods, on kube-apiserver. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
 import { examineHealing } from '../../src/cli/doctor/cluster/healing.ts';
-import { budgetsOf, exceededQuotasOf } from '../../src/controller/disruption/limits.ts';
-import { isReplaceable } from '../../src/controller/healing/candidates.ts';
-import { deletePod, isGuarded } from '../../src/controller/healing/healing-api.ts';
+import { decodeWatchedPod } from '../../src/controller/pods/watched-pod.ts';
+import { budgetsOf, exceededQuotasOf } from '../../src/controller/workloads/act/limits.ts';
+import { deletePod, isGuarded } from '../../src/controller/workloads/act/pods-api.ts';
+import { isReplaceable } from '../../src/controller/workloads/decide/disruption/candidates.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import type { ControllerSettings } from '../../src/shared/config/settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';

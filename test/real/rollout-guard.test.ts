@@ -5,24 +5,24 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { examineRollouts } from '../../src/cli/doctor/cluster/rollouts.ts';
 import { summarizePods } from '../../src/cli/doctor/pod/pod-summary.ts';
-import { RealSecrets } from '../../src/controller/rollouts/real-secrets.ts';
+import type { RolloutPod } from '../../src/controller/pods/rollout-pod.ts';
 import {
   isRecordGuarded,
   listRecords,
   RECORDS_RBAC_RULE,
   writeRecord,
-} from '../../src/controller/rollouts/records-api.ts';
-import {
-  explainRefusedPatch,
-  explainRefusedRecord,
-} from '../../src/controller/rollouts/report/refusals.ts';
-import type { RolloutPod } from '../../src/controller/rollouts/rollout-pod.ts';
+} from '../../src/controller/workloads/act/records-api.ts';
+import { RealSecrets } from '../../src/controller/workloads/observe/real-secrets.ts';
 import {
   claimAnnotations,
   getWorkload,
   isGuarded,
   patchVersionsAnnotation,
-} from '../../src/controller/rollouts/workloads-api.ts';
+} from '../../src/controller/workloads/observe/workloads-api.ts';
+import {
+  explainRefusedPatch,
+  explainRefusedRecord,
+} from '../../src/controller/workloads/report/refusals.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';

@@ -1,4 +1,4 @@
-/** No retired value returns, and no good one is blamed: the rules of src/controller/rollouts/decide/pins.ts, beside tools and faulty nodes. */
+/** No retired value returns, and no good one is blamed: the rules of src/controller/workloads/decide/pins.ts, beside tools and faulty nodes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { messageFor } from '../support/messages.ts';

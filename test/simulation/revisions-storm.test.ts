@@ -1,7 +1,7 @@
 /** Whatever has happened to a workload, a good value and a good release reach all its pods, and then it is left alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { problemsOf } from '../../src/controller/rollouts/report/problems.ts';
+import { problemsOf } from '../../src/controller/workloads/report/problems.ts';
 import type { Random } from '../../src/shared/base/clock.ts';
 import { parseVersions } from '../../src/shared/wire/versions.ts';
 import { messageFor } from '../support/messages.ts';

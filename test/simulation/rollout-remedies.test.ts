@@ -1,7 +1,7 @@
 /** Each case causes a warning, does what its remedy says, and expects all pods to end up with the latest value. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { problemsOf } from '../../src/controller/rollouts/report/problems.ts';
+import { problemsOf } from '../../src/controller/workloads/report/problems.ts';
 import { adviceFor } from '../support/messages.ts';
 import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
 import { API, aRunningWorkload } from '../support/rollouts/rollout-world.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
 import { registerFreshnessMetrics } from '../../src/controller/freshness/metrics.ts';
 import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
 import type { Replacement } from '../../src/controller/freshness/problems.ts';
 import { listWriters } from '../../src/controller/freshness/writers/deployments.ts';
+import { decodeWatchedPod } from '../../src/controller/pods/watched-pod.ts';
 import type { KubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import { eventType } from '../../src/shared/kube/events/reasons.ts';

@@ -1,6 +1,6 @@
 /** A cluster on virtual time, whose workloads recreate their pods, with a controller that heals. */
 import assert from 'node:assert/strict';
-import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
+import { decodeWatchedPod } from '../../src/controller/pods/watched-pod.ts';
 import { startWorkloads, type Workloads } from '../../src/controller/workloads/workloads.ts';
 import { pause } from '../../src/shared/base/clock.ts';
 import type { KubeClient, KubeRequest } from '../../src/shared/kube/api/kube-client.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { decodePodWithTokenClaim } from '../../src/controller/pods/token-claim.ts';
 import type { Accessors } from '../../src/controller/tokens/accessors.ts';
-import { decodePodWithTokenClaim } from '../../src/controller/tokens/claim.ts';
 import { KeepAlive } from '../../src/controller/tokens/keep-alive.ts';
 import { type Clock, pause } from '../../src/shared/base/clock.ts';
 import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';

@@ -1,6 +1,6 @@
 import type { CheckKind } from '../../src/controller/quota/quota.ts';
 import { Throttle } from '../../src/controller/quota/throttle.ts';
-import { Schedule } from '../../src/controller/rollouts/schedule.ts';
+import { Schedule } from '../../src/controller/workloads/observe/schedule.ts';
 import { every, pause } from '../../src/shared/base/clock.ts';
 import type { VaultClient, VaultRequest } from '../../src/shared/vault/client/vault-client.ts';
 import { checkAnswer } from '../../src/shared/vault/client/vault-error.ts';

@@ -1,15 +1,15 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
-import type { Hold } from '../../src/controller/disruption/holds.ts';
 import { NOT_CHECKED } from '../../src/controller/freshness/problems.ts';
-import { describeReplacement } from '../../src/controller/healing/replacement.ts';
+import type { Replica } from '../../src/controller/pods/replica.ts';
+import type { Deadline } from '../../src/controller/workloads/decide/deadlines.ts';
+import type { Hold } from '../../src/controller/workloads/decide/disruption/holds.ts';
 import {
   remedyFor,
   reportDeletion,
   reportNoReplacement,
-} from '../../src/controller/healing/report.ts';
-import type { Replica } from '../../src/controller/pods/replica.ts';
-import type { Deadline } from '../../src/controller/rollouts/decide/deadlines.ts';
+} from '../../src/controller/workloads/report/healing.ts';
+import { describeReplacement } from '../../src/controller/workloads/report/replacement.ts';
 import { formatTime } from '../../src/shared/base/duration.ts';
 import { lifeFrom } from '../../src/shared/wire/life.ts';
 import { expiringPod, NOW } from './running-pods.ts';

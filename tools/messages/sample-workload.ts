@@ -1,11 +1,11 @@
-import type { WorkloadStatus } from '../../src/controller/rollouts/decide/workload-status.ts';
-import type { GrantedVersion } from '../../src/controller/rollouts/granted-paths.ts';
-import type { KnownWorkload } from '../../src/controller/rollouts/known-workload.ts';
-import type { KvMetadata } from '../../src/controller/rollouts/kv-metadata.ts';
-import type { RolloutPod } from '../../src/controller/rollouts/rollout-pod.ts';
-import { TrackedWorkload } from '../../src/controller/rollouts/tracked-workload.ts';
-import { versionChange } from '../../src/controller/rollouts/versions-annotation.ts';
-import type { WorkloadFacts } from '../../src/controller/rollouts/workload-facts.ts';
+import type { GrantedVersion } from '../../src/controller/pods/granted-paths.ts';
+import type { RolloutPod } from '../../src/controller/pods/rollout-pod.ts';
+import type { WorkloadStatus } from '../../src/controller/workloads/decide/workload-status.ts';
+import type { KnownWorkload } from '../../src/controller/workloads/known-workload.ts';
+import type { KvMetadata } from '../../src/controller/workloads/observe/kv-metadata.ts';
+import type { WorkloadFacts } from '../../src/controller/workloads/observe/workload-facts.ts';
+import { TrackedWorkload } from '../../src/controller/workloads/tracked-workload.ts';
+import { versionChange } from '../../src/controller/workloads/versions-annotation.ts';
 import type { Revision } from '../../src/shared/wire/revision-record.ts';
 
 export interface Names {

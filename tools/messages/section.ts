@@ -1,6 +1,6 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import type { Writer } from '../../src/controller/freshness/writers/writer-checker.ts';
-import type { KnownWorkload } from '../../src/controller/rollouts/known-workload.ts';
+import type { KnownWorkload } from '../../src/controller/workloads/known-workload.ts';
 import type { Logger } from '../../src/shared/base/logger.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import type { EventReason } from '../../src/shared/kube/events/reasons.ts';

@@ -1,5 +1,6 @@
 import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
 import { checkWatch } from '../../controller/election/fitness/watch-check.ts';
+import { decodeWatchedPod } from '../../controller/pods/watched-pod.ts';
 import { WorkingImages } from '../../controller/pods/working-images.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import {
@@ -14,7 +15,6 @@ import { podVersions } from '../../shared/kube/pod-versions.ts';
 import { Readiness } from '../../shared/telemetry/health.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
 import type { ControllerContext } from './context.ts';
-import { decodeWatchedPod } from './watched-pod.ts';
 
 /** Ready when all pods have been listed and are being watched. */
 export function podReadiness(): Readiness<'list' | 'watch'> {

@@ -1,9 +1,7 @@
 import { problemOf } from '../../controller/delivery/classify.ts';
 import type { DeliveryController } from '../../controller/delivery/delivery-controller.ts';
-import type { ObsoletePods } from '../../controller/delivery/obsolete-pods.ts';
 import type { VaultContact } from '../../controller/election/fitness/vault-contact.ts';
 import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
-import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import { peerHealth } from '../../controller/status/collect/controllers.ts';
 import { groupPods, PodGrouper } from '../../controller/status/collect/groups.ts';
 import type { History } from '../../controller/status/collect/history.ts';
@@ -22,6 +20,8 @@ import { listWriterStatuses } from '../../controller/status/collect/writers.ts';
 import { encryptedStatusRoute } from '../../controller/status/encrypted-status.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
 import { parseFilter, timeText } from '../../controller/status/status.ts';
+import type { ObsoletePods } from '../../controller/workloads/observe/obsolete-pods.ts';
+import type { RolloutController } from '../../controller/workloads/rollout-controller.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { GetTextOptions } from '../../shared/base/get-text.ts';
 import { forEachInSlices } from '../../shared/base/time-slices.ts';

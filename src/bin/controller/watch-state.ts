@@ -1,5 +1,5 @@
-import { type ConfirmPods, podConfirmer } from '../../controller/disruption/known-pods.ts';
 import { WatchProgress } from '../../controller/election/fitness/watch-progress.ts';
+import { type ConfirmPods, podConfirmer } from '../../controller/workloads/act/known-pods.ts';
 import type { Clock } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';

@@ -8,6 +8,12 @@ import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { RunningProblem } from '../../shared/wire/problems/running-pods.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
+import type {
+  PodIdentity,
+  PodWithoutSidecar,
+  PodWithSidecar,
+  RunningPod,
+} from '../pods/running-pod.ts';
 import { type EventReporter, eventReporter } from './event-reporter.ts';
 import type { PollHistory } from './poll-history.ts';
 import type { PollSchedule } from './poll-schedule.ts';
@@ -21,7 +27,6 @@ import {
   type SidecarAnswer,
   type TokenKeepAlive,
 } from './problems.ts';
-import type { PodIdentity, PodWithoutSidecar, PodWithSidecar, RunningPod } from './running-pod.ts';
 import {
   type ServedSecret,
   ServedSecrets,

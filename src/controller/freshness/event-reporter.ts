@@ -10,8 +10,8 @@ import { REPORTS_PER_SECOND } from '../../shared/kube/events/rates.ts';
 import { StandingProblems } from '../../shared/kube/events/standing-problems.ts';
 import { hasLostNamespace } from '../../shared/wire/entry-problem.ts';
 import type { RunningProblem } from '../../shared/wire/problems/running-pods.ts';
+import type { PodIdentity } from '../pods/running-pod.ts';
 import { needsAction } from './problems.ts';
-import type { PodIdentity } from './running-pod.ts';
 
 export type EventReporter = StandingProblems<PodIdentity, RunningProblem>;
 

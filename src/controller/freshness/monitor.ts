@@ -2,9 +2,9 @@ import type { Term } from '../../shared/base/term.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import type { OldestCheck } from '../../shared/telemetry/metrics/oldest-checks.ts';
+import type { RunningPod } from '../pods/running-pod.ts';
 import { Checker, type CheckerDeps, type Findings } from './checker.ts';
 import { PollHistory } from './poll-history.ts';
-import type { RunningPod } from './running-pod.ts';
 import type { WriterFindings } from './writers/writer-checker.ts';
 
 /**

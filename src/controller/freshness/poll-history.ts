@@ -1,7 +1,7 @@
 import type { Timing } from '../../shared/base/clock.ts';
+import type { PodIdentity, RunningPod } from '../pods/running-pod.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import type { SidecarAnswer } from './problems.ts';
-import type { PodIdentity, RunningPod } from './running-pod.ts';
 
 /** After a longer time without a term, another leader has probably had newer answers. */
 const MAX_LAPSE_MS = 60_000;

@@ -1,6 +1,6 @@
 import { FairQueue } from '../../shared/base/fair-queue.ts';
 import type { OldestCheck } from '../../shared/telemetry/metrics/oldest-checks.ts';
-import type { PodIdentity } from './running-pod.ts';
+import type { PodIdentity } from '../pods/running-pod.ts';
 
 /** The shortest time between two routine polls of one sidecar. */
 const POLL_INTERVAL_MS = 30_000;

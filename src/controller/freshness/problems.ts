@@ -14,10 +14,10 @@ import {
 } from '../../shared/wire/problems/running-pods.ts';
 import { fitNames, listNames, type SecretProblem } from '../../shared/wire/secret-problem.ts';
 import type { HeldSecrets } from '../pods/held-secrets.ts';
+import type { PodWithoutSidecar, PodWithSidecar } from '../pods/running-pod.ts';
 import { judge, lifeOfAnySecret, type Verdict } from '../pods/verdict.ts';
 import type { KeepAlive } from '../tokens/keep-alive.ts';
 import { found, MAX_NAMES_BYTES, type Occurrence, reported } from './from-table.ts';
-import type { PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
 
 export function needsAction({ severity }: RunningProblem): boolean {
   return severity !== 'notice';

@@ -3,7 +3,7 @@ import type { StrictFields } from '../../shared/base/strict-fields.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { FinalVaultError } from '../../shared/vault/client/vault-error.ts';
 import type { TokenRisk } from '../../shared/wire/problems/running-pods.ts';
-import type { TokenClaim } from './claim.ts';
+import type { TokenClaim } from '../pods/token-claim.ts';
 
 const VERBS = ['lookup', 'renew', 'revoke'] as const;
 const pathOf = (verb: string) => `auth/token/${verb}-accessor`;

@@ -8,8 +8,8 @@ import { hasEnded, type PodEvent } from '../../shared/kube/pod-facts.ts';
 import { Relist } from '../../shared/kube/relist.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import { TOKEN_RISKS, type TokenRisk } from '../../shared/wire/problems/running-pods.ts';
+import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from '../pods/token-claim.ts';
 import type { AccessorLookup, Accessors } from './accessors.ts';
-import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from './claim.ts';
 import {
   CheckRound,
   firstLookDelay,

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { Backoff } from '../../shared/base/backoff.ts';
 import { type Clock, pause } from '../../shared/base/clock.ts';
-import type { TokenClaim } from './claim.ts';
+import type { TokenClaim } from '../pods/token-claim.ts';
 
 const HOUR_MS = 3_600_000;
 

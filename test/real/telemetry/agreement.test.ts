@@ -11,11 +11,11 @@ import {
 } from '../../../src/controller/delivery/reporters/metrics-reporter.ts';
 import type { Findings } from '../../../src/controller/freshness/checker.ts';
 import { registerFreshnessMetrics } from '../../../src/controller/freshness/metrics.ts';
-import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
 import { groupPods } from '../../../src/controller/status/collect/groups.ts';
 import { listRunning } from '../../../src/controller/status/collect/running.ts';
 import { listWorkloads } from '../../../src/controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../../src/controller/status/collect/writers.ts';
+import { registerRolloutMetrics } from '../../../src/controller/workloads/report/metrics.ts';
 import { createMetrics, type Metrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
 import type { Message } from '../../../tools/messages/section.ts';
 import { SECTIONS } from '../../../tools/messages/sections.ts';

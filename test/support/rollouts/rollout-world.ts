@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
 import { problemsWithoutSidecar } from '../../../src/controller/freshness/problems.ts';
-import type { GrantSettings } from '../../../src/controller/rollouts/granted-paths.ts';
-import { problemsOf } from '../../../src/controller/rollouts/report/problems.ts';
+import type { GrantSettings } from '../../../src/controller/pods/granted-paths.ts';
+import { decodeWatchedPod } from '../../../src/controller/pods/watched-pod.ts';
+import { problemsOf } from '../../../src/controller/workloads/report/problems.ts';
 import { startWorkloads, type Workloads } from '../../../src/controller/workloads/workloads.ts';
 import { every } from '../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../src/shared/base/pattern.ts';

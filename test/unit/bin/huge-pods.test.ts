@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { podReadiness, watchPods } from '../../../src/bin/controller/pod-watch.ts';
 import { watchState } from '../../../src/bin/controller/watch-state.ts';
-import type { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
+import type { decodeWatchedPod } from '../../../src/controller/pods/watched-pod.ts';
 import { fields } from '../../../src/shared/base/json.ts';
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
 import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';

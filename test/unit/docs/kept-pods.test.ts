@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { REMEDIES } from '../../../src/controller/disruption/holds.ts';
+import { REMEDIES } from '../../../src/controller/workloads/decide/disruption/holds.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
 
 test('the manual has one remedy for each reason to keep a pod', () => {

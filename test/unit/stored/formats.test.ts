@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { loadOptions } from '../../../src/cli/common/access/options/load-options.ts';
+import { readVersionsAnnotation } from '../../../src/controller/pods/rollout-pod.ts';
 import { decodeClusterLease } from '../../../src/controller/raft/cluster/cluster-lease.ts';
 import { parseClaim } from '../../../src/controller/raft/election/claim.ts';
 import { raftDirectory } from '../../../src/controller/raft/election/raft-directory.ts';
@@ -11,10 +12,9 @@ import {
   annotationLines,
   certificateChange,
   listsUnversioned,
-  readVersionsAnnotation,
   versionChange,
   WAS_UNREADY_LINE,
-} from '../../../src/controller/rollouts/versions-annotation.ts';
+} from '../../../src/controller/workloads/versions-annotation.ts';
 import { decodeLease } from '../../../src/shared/kube/leader-lease.ts';
 import { parseRecord, pinnedVersions } from '../../../src/shared/wire/revision-record.ts';
 import { leaseDigest, parseVersions } from '../../../src/shared/wire/versions.ts';

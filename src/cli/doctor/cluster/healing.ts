@@ -1,4 +1,4 @@
-import { isGuarded } from '../../../controller/healing/healing-api.ts';
+import { isGuarded } from '../../../controller/workloads/act/pods-api.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { podScope } from '../../../shared/kube/follow-pods.ts';

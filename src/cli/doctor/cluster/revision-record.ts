@@ -4,8 +4,11 @@ import {
   dryRunRecord,
   isRecordGuarded,
   RECORDS_RBAC_RULE,
-} from '../../../controller/rollouts/records-api.ts';
-import { explainRefusedRecord, GUARD_GUIDE } from '../../../controller/rollouts/report/refusals.ts';
+} from '../../../controller/workloads/act/records-api.ts';
+import {
+  explainRefusedRecord,
+  GUARD_GUIDE,
+} from '../../../controller/workloads/report/refusals.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';

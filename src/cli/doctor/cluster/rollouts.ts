@@ -1,9 +1,9 @@
-import { explainRefusedPatch, GUARD_GUIDE } from '../../../controller/rollouts/report/refusals.ts';
 import {
   dryRunVersionsPatch,
   getWorkload,
   isGuarded,
-} from '../../../controller/rollouts/workloads-api.ts';
+} from '../../../controller/workloads/observe/workloads-api.ts';
+import { explainRefusedPatch, GUARD_GUIDE } from '../../../controller/workloads/report/refusals.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../../shared/kube/api/kube-error.ts';

@@ -1,13 +1,13 @@
 /** Whether Vault still has the leases of a pod with rollouts, and whether the leader would notice their revocation. */
 
-import type { HeldSecrets } from '../../../controller/pods/held-secrets.ts';
 import {
   type GrantSettings,
   grantedLeases,
   mountOfOwnRole,
   vaultNamespaceOfLeases,
-} from '../../../controller/rollouts/granted-paths.ts';
-import { listLeases } from '../../../controller/rollouts/lease-list.ts';
+} from '../../../controller/pods/granted-paths.ts';
+import type { HeldSecrets } from '../../../controller/pods/held-secrets.ts';
+import { listLeases } from '../../../controller/workloads/observe/lease-list.ts';
 import { type Advice, advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { hasEnded } from '../../../shared/kube/pod-facts.ts';

@@ -1,6 +1,6 @@
-import { findObsolescence } from '../../../controller/delivery/obsolete-pods.ts';
-import { decodeRolloutPod } from '../../../controller/rollouts/rollout-pod.ts';
-import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
+import { decodeRolloutPod } from '../../../controller/pods/rollout-pod.ts';
+import { decodePodWithTokenClaim } from '../../../controller/pods/token-claim.ts';
+import { findObsolescence } from '../../../controller/workloads/observe/obsolete-pods.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/base/explanation.ts';

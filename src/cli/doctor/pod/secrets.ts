@@ -4,10 +4,10 @@ import {
   problemsWithSidecar,
   type Replacement,
 } from '../../../controller/freshness/problems.ts';
-import { decodeRunningPod } from '../../../controller/freshness/running-pod.ts';
+import { decodeRunningPod } from '../../../controller/pods/running-pod.ts';
+import { asHolder } from '../../../controller/pods/token-claim.ts';
 import { lifeOf } from '../../../controller/pods/verdict.ts';
 import type { PodGroup } from '../../../controller/status/status.ts';
-import { asHolder } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import { formatTime } from '../../../shared/base/duration.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';

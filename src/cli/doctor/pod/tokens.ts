@@ -1,11 +1,11 @@
 /** Checks of the tokens of running pods that have no sidecar. They need the rights of `tokens.keepAlive`. */
 
-import { type Accessors, vaultAccessors } from '../../../controller/tokens/accessors.ts';
 import {
   isWorthChecking,
   type PodWithTokenClaim,
   type TokenClaim,
-} from '../../../controller/tokens/claim.ts';
+} from '../../../controller/pods/token-claim.ts';
+import { type Accessors, vaultAccessors } from '../../../controller/tokens/accessors.ts';
 import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';

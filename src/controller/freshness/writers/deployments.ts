@@ -4,10 +4,9 @@ import { time } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { PodScope } from '../../../shared/kube/follow-pods.ts';
 import { type Collection, listPage } from '../../../shared/kube/list-watch.ts';
-import { hasValidName, ownerOf } from '../../../shared/kube/owner.ts';
-import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { ANNOTATION_PREFIX } from '../../../shared/wire/annotations.ts';
 import type { Deployment, ObjectMeta } from '../../../shared/wire/kubernetes.ts';
+import { WRITER_SELECTOR } from '../../pods/running-pod.ts';
 
 export interface WriterDeployment {
   readonly uid: string;
@@ -30,9 +29,7 @@ export interface WriterList {
   readonly skipped: number;
 }
 
-const NAME_LABEL = 'app.kubernetes.io/name';
 const INSTANCE_LABEL = 'app.kubernetes.io/instance';
-const CHART = 'vault-secrets';
 const RBAC_RULE = '{apiGroups: [apps], resources: [deployments], verbs: [list]}';
 /** Any tenant can create Deployments with the chart's label. The second limit keeps one from crowding out the others. */
 const MAX_WRITERS = 2_000;
@@ -48,7 +45,7 @@ export async function listWriters(
     client,
     name: 'deployments',
     path: scope.path.replace(/^\/api\/v1(.*)pods$/, '/apis/apps/v1$1deployments'),
-    selectors: { labelSelector: `${NAME_LABEL}=${CHART}` },
+    selectors: { labelSelector: WRITER_SELECTOR },
     decode: decodeDeployment,
     rbacRule: RBAC_RULE,
     listDeadlineMs: 30_000,
@@ -102,14 +99,7 @@ function helmReleaseOf({ annotations }: ObjectMeta): string | undefined {
   return /^[a-z0-9.-]{1,53}$/.test(name) ? name : undefined;
 }
 
-/** Returns the name of the pod's Deployment, or undefined if the pod is not a writer's. */
-export function writerOf(pod: PodFacts, metadata: ObjectMeta = {}): string | undefined {
-  if (metadata.labels?.[NAME_LABEL] !== CHART) return undefined;
-  const owner = ownerOf(pod, metadata);
-  return owner.kind === 'Deployment' && hasValidName(owner) ? owner.name : undefined;
-}
-
 /** The label selector for a writer's pods. */
 export function selectorOf({ instance }: WriterDeployment): string {
-  return `${NAME_LABEL}=${CHART},${INSTANCE_LABEL}=${instance}`;
+  return `${WRITER_SELECTOR},${INSTANCE_LABEL}=${instance}`;
 }

@@ -6,9 +6,9 @@ import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import type { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
+import type { PodIdentity } from '../../pods/running-pod.ts';
 import { problemReporter } from '../event-reporter.ts';
 import { reported } from '../from-table.ts';
-import type { PodIdentity } from '../running-pod.ts';
 
 interface Subject extends Ticket {
   readonly kind: 'Secret';

@@ -24,7 +24,7 @@ import { REPORTED_BY_PODS } from '../../../shared/wire/problems/reported-by-pods
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import { namespaceOf } from '../../../shared/wire/secret-changes.ts';
 import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
-import type { PodWithSidecar } from '../running-pod.ts';
+import type { PodWithSidecar } from '../../pods/running-pod.ts';
 import { explainForTeam, type SecretReporter, secretReporter, subjectOf } from './secret-events.ts';
 
 export interface ServedSecretsDeps extends EventReporterDeps, Timing {

@@ -10,8 +10,8 @@ import type { Term } from '../../../shared/base/term.ts';
 import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
+import type { PodWithSidecar } from '../../pods/running-pod.ts';
 import { isSidecarFailure } from '../problems.ts';
-import type { PodWithSidecar } from '../running-pod.ts';
 import type { WriterDeployment, WriterList } from './deployments.ts';
 import { type AbsenceReporter, absenceOf, absenceReporter } from './report.ts';
 

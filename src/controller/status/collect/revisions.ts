@@ -3,10 +3,10 @@
 import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
 import { isSameVersion } from '../../../shared/wire/versions.ts';
 import { isReady } from '../../pods/replica.ts';
-import { currentRevision, isGood, lastGoodRevision } from '../../rollouts/decide/revisions.ts';
-import type { KnownWorkload } from '../../rollouts/known-workload.ts';
-import { workloadNameOf } from '../../rollouts/report/problems.ts';
-import { stepsAround, undoCommand } from '../../rollouts/report/way-back.ts';
+import { currentRevision, isGood, lastGoodRevision } from '../../workloads/decide/revisions.ts';
+import type { KnownWorkload } from '../../workloads/known-workload.ts';
+import { workloadNameOf } from '../../workloads/report/problems.ts';
+import { stepsAround, undoCommand } from '../../workloads/report/way-back.ts';
 import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
 import { matches } from './workloads.ts';
 

@@ -1,7 +1,7 @@
 /** When the leases and certificates of workloads that ask for rollouts are rotated next, and when they would end. */
 import { lifeOf } from '../../pods/verdict.ts';
-import type { KnownWorkload } from '../../rollouts/known-workload.ts';
-import { workloadNameOf } from '../../rollouts/report/problems.ts';
+import type { KnownWorkload } from '../../workloads/known-workload.ts';
+import { workloadNameOf } from '../../workloads/report/problems.ts';
 import { type PodFilter, type RotationList, timeText } from '../status.ts';
 import { matches } from './workloads.ts';
 

@@ -2,8 +2,8 @@
 
 import type { Problem } from '../../../shared/wire/problems/problem.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
-import type { KnownWorkload } from '../../rollouts/known-workload.ts';
-import { problemsOf, workloadNameOf } from '../../rollouts/report/problems.ts';
+import type { KnownWorkload } from '../../workloads/known-workload.ts';
+import { problemsOf, workloadNameOf } from '../../workloads/report/problems.ts';
 import type { PodFilter, Status } from '../status.ts';
 import { groupPods } from './groups.ts';
 

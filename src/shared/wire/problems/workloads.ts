@@ -46,7 +46,7 @@ export type SymptomWithState<State extends WorkloadState = WorkloadState> = {
 /** Why no rollout of a workload can start, whichever secret changes. */
 export type Blocker = SymptomIn<typeof BLOCKERS>;
 
-/** Whether a rollout shows this reason of a rule in controller/disruption/ under the same name. */
+/** Whether a rollout shows this reason of a rule in controller/workloads/decide/disruption/ under the same name. */
 export function isRolloutHold(reason: string): reason is keyof typeof HOLDS {
   return reason in HOLDS;
 }

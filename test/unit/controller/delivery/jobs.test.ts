@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeWatchedPod } from '../../../../src/bin/controller/watched-pod.ts';
+import { decodeWatchedPod } from '../../../../src/controller/pods/watched-pod.ts';
 import { leading, type Rig, replied } from '../../../support/delivery/rig.ts';
 import { aPod } from '../../../support/kube/pods.ts';
 import { messageFor } from '../../../support/messages.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeWatchedPod } from '../../../../src/bin/controller/watched-pod.ts';
 import { problemsWithoutSidecar } from '../../../../src/controller/freshness/problems.ts';
+import { decodeWatchedPod } from '../../../../src/controller/pods/watched-pod.ts';
 import { leading } from '../../../support/delivery/rig.ts';
 import { listWaiting } from '../../../support/delivery/waiting.ts';
 import { aSidecarPod, FreshnessRig, saying } from '../../../support/freshness.ts';

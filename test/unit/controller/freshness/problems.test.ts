@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeWatchedPod } from '../../../../src/bin/controller/watched-pod.ts';
 import type { EligibilityOptions } from '../../../../src/controller/delivery/eligibility.ts';
 import {
   problemsWithoutSidecar,
   problemsWithSidecar,
   type TokenKeepAlive,
 } from '../../../../src/controller/freshness/problems.ts';
+import { decodeWatchedPod } from '../../../../src/controller/pods/watched-pod.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import type { Expiry } from '../../../../src/shared/wire/expiry.ts';
 import { PROBLEM_REASONS, type SecretProblem } from '../../../../src/shared/wire/secret-problem.ts';

@@ -1,8 +1,8 @@
 /** A pod can name any accessor. The leader acts on a token only if Vault and the API server confirm the claim. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isPodAlive, type TokenClaim } from '../../../../src/controller/pods/token-claim.ts';
 import { vaultAccessors } from '../../../../src/controller/tokens/accessors.ts';
-import { isPodAlive, type TokenClaim } from '../../../../src/controller/tokens/claim.ts';
 import { parseRoleName } from '../../../../src/shared/wire/role-name.ts';
 import { DAY, TokenWorld } from '../../../support/keep-alive.ts';
 import { inMemoryKube } from '../../../support/kube/in-memory-kube.ts';

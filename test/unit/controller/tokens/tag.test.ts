@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { vaultCredentialSource } from '../../../../src/controller/delivery/credential-source.ts';
 import { podRef } from '../../../../src/controller/delivery/delivery.ts';
-import { decodePodWithTokenClaim } from '../../../../src/controller/tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../../../src/controller/pods/token-claim.ts';
 import { text } from '../../../../src/shared/base/json.ts';
 import type { VaultClient } from '../../../../src/shared/vault/client/vault-client.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';

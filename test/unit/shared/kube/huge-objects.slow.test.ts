@@ -5,7 +5,7 @@ import { followProbeWarnings } from '../../../../src/controller/freshness/probe-
 import {
   dryRunVersionsPatch,
   getWorkload,
-} from '../../../../src/controller/rollouts/workloads-api.ts';
+} from '../../../../src/controller/workloads/observe/workloads-api.ts';
 import { inBackground } from '../../../../src/shared/base/background.ts';
 import type { KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
 import { EventRecorder } from '../../../../src/shared/kube/events/recorder.ts';

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { COMMAND_MARK } from '../../../../src/cli/common/access/marks.ts';
 import { evaluatePolicy } from '../../../../src/cli/common/admission/policy.ts';
-import { formatVersionsAnnotation } from '../../../../src/controller/rollouts/versions-annotation.ts';
+import { formatVersionsAnnotation } from '../../../../src/controller/workloads/versions-annotation.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
 import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { isDeniedByGuard } from '../../../../src/shared/kube/guard.ts';

@@ -140,7 +140,7 @@ export const BLOCKERS = {
   ]),
 };
 
-/** The rules of controller/disruption/ give these for a rollout that would stop a pod first. */
+/** The rules of controller/workloads/decide/disruption/ give these for a rollout that would stop a pod first. */
 export const HOLDS = {
   'over-quota': row(APP, ({ subject }: Held) => [
     `a rollout would stop a pod that could not be recreated, because the namespace exceeds its ResourceQuota ${subject}`,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { examinePodSecrets } from '../../../../../src/cli/doctor/pod/secrets.ts';
-import { decodePodWithTokenClaim } from '../../../../../src/controller/tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../../../../src/controller/pods/token-claim.ts';
 import { encodeToken } from '../../../../../src/shared/wire/termination.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
 import { aSidecarPod, saying } from '../../../../support/freshness.ts';

@@ -1,0 +1,78 @@
+/**
+ * The one account of what the leader's rollouts and deletions take from each PodDisruptionBudget. Several workloads can
+ * share a budget, and its status shows only the pods that are down at that moment: not a request that is still on its way,
+ * and not the next pod of a rollout.
+ */
+
+import type { Clock } from '../../../shared/base/clock.ts';
+import { RecentMap } from '../../../shared/kube/events/event-queue.ts';
+import { type Owner, ownerKey } from '../../../shared/kube/owner.ts';
+import type { Replica } from '../../pods/replica.ts';
+import { type Budget, coversLabels } from './limits.ts';
+
+/** How many pods of a workload may be down because of the leader. */
+export interface Share {
+  readonly owner: Owner;
+  readonly labels: Replica['labels'];
+  readonly pods: number;
+}
+
+/** After this time, the budget's status or the workload's shows what a request has done, even if its response was lost. */
+const SETTLE_MS = 10_000;
+const MAX_SPENT = 1_000;
+
+export class BudgetAccount {
+  readonly #clock: Clock;
+  readonly #rolloutsIn: (namespace: string) => readonly Share[];
+  /** The shares of the latest requests, each with its end (ms, monotonic). */
+  readonly #requests = new Map<Share, number>();
+  /** The states of budgets that don't count one of our deletions yet. */
+  readonly #spent = new RecentMap<true>(MAX_SPENT);
+
+  /** @param rolloutsIn the rollouts that are under way. The cluster shows those, so a new leader knows them too. */
+  constructor(clock: Clock, rolloutsIn: (namespace: string) => readonly Share[]) {
+    this.#clock = clock;
+    this.#rolloutsIn = rolloutsIn;
+  }
+
+  /** Returns the budgets as they are for this workload now. */
+  balance(budgets: readonly Budget[], owner: Owner): readonly Budget[] {
+    if (budgets.length === 0) return budgets;
+    this.#dropSettled();
+    const shares = [...this.#requests.keys(), ...this.#rolloutsIn(owner.namespace)].filter(
+      (share) => share.owner.namespace === owner.namespace,
+    );
+    // A rollout replaces the share of the request that has started it.
+    const others = new Map(shares.map((share) => [ownerKey(share.owner), share]));
+    others.delete(ownerKey(owner));
+    return budgets.map((budget) => ({
+      ...budget,
+      disruptionsAllowed: this.#spent.has(budget.state) ? 0 : budget.disruptionsAllowed,
+      heldByOthers: others
+        .values()
+        .filter(({ labels }) => coversLabels(budget.selector, labels))
+        .reduce((sum, { pods }) => sum + pods, 0),
+    }));
+  }
+
+  /** Holds the share while the request stops pods. Call this right after the rules have allowed it, with no `await` between. */
+  async holding<Result>(share: Share, request: () => Promise<Result>): Promise<Result> {
+    this.#dropSettled();
+    this.#requests.set(share, Infinity);
+    try {
+      return await request();
+    } finally {
+      this.#requests.set(share, this.#clock.now() + SETTLE_MS);
+    }
+  }
+
+  /** These budgets allow nothing more until their status has changed. */
+  noteDeletion(budgets: readonly Budget[]): void {
+    for (const { state } of budgets) this.#spent.set(state, true);
+  }
+
+  #dropSettled(): void {
+    for (const [share, endsAt] of this.#requests)
+      if (endsAt <= this.#clock.now()) this.#requests.delete(share);
+  }
+}

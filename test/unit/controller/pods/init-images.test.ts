@@ -1,0 +1,36 @@
+/** test/simulation/broken-upgrade.test.ts has the pods that can't pull. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { InitImages } from '../../../../src/controller/pods/init-images.ts';
+import { decodeReplica } from '../../../../src/controller/pods/replica.ts';
+import {
+  CANNOT_PULL,
+  DECLARED,
+  exited,
+  INJECTED,
+  injectedFacts,
+  injectedPod,
+} from '../../../support/kube/injected-pod.ts';
+import { virtualClock } from '../../../support/virtual-clock.ts';
+
+const RUNNING = decodeReplica(injectedFacts(exited(0)), injectedPod(exited(0)));
+
+function afterSeeing(...pod: Parameters<typeof injectedPod>) {
+  const clock = virtualClock();
+  const images = new InitImages(clock, { injectionAfter: () => undefined });
+  images.take({ kind: 'pod', facts: injectedFacts(...pod) });
+  const find = (declaredInitImage?: string) => images.findFailedPod(RUNNING, { declaredInitImage });
+  return { clock, find };
+}
+
+test("a Job's pod that has ended with a crash of the image counts for ten minutes", () => {
+  const { clock, find } = afterSeeing(exited(255), { status: { phase: 'Failed' } });
+  assert.equal(find(), 'web-1');
+  clock.advance(600_000);
+  assert.equal(find(), false);
+});
+
+test('a pod that declares the init container counts only for workloads that declare the same image', () => {
+  const { find } = afterSeeing(CANNOT_PULL, { metadata: DECLARED });
+  assert.deepEqual([find(INJECTED.image), find('other'), find()], ['web-1', false, false]);
+});
