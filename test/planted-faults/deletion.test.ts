@@ -30,8 +30,8 @@ noticedBy('simulation/healing', {}, [
   fault(
     'acts on an old decision',
     HEALING,
-    'pods: this.#all(),',
-    'pods: (limits.pods ??= this.#all()),',
+    '[candidate.pod],\n      pods: this.#all(),',
+    '[candidate.pod],\n      pods: (limits.pods ??= this.#all()),',
   ),
   fault('takes the last replica', 'availability', 'return isEstablished &&', 'return false &&'),
   fault('ignores a missing replacement', 'other-pods', 'last.wasReady ||', ''),
@@ -78,6 +78,7 @@ noticedBy('simulation/revoked-leases', {}, [
 ]);
 
 noticedBy('simulation/stopping-pods', {}, [
+  fault('stops a pod that cannot log in', 'rules', 'limits.isLoginRefused &&', 'false &&'),
   fault(
     'trusts an old list of leases',
     '../../act/roll-out',
@@ -92,4 +93,21 @@ noticedBy('simulation/stopping-pods', {}, [
   ),
   fault('applies a release with a correction', CORRECTION, 'own.release === facts.release', 'true'),
   fault('deletes a pod again for the same version', CORRECTION, 'pod.createdAt <=', '0 <='),
+]);
+
+noticedBy('simulation/shared-budget', {}, [
+  fault("ignores another workload's share", 'rules', 'heldByOthers > 0 &&', 'false &&'),
+]);
+
+noticedBy('simulation/turns', {}, [
+  fault('paces only what has started', '../pacing', 'if (isStarting)', 'if (false)'),
+  fault(
+    'waits for a slow turn',
+    '../../reconcile',
+    'TICK_MS, this.#takeTurn',
+    '1e9, this.#takeTurn',
+  ),
+  fault('waits for a slow start', '../../reconcile', 'TICK_MS, Promise.all', '1e9, Promise.all'),
+  fault('waits for a slow fetch', '../../observe/fetcher', 'clock, MAX_BATCH_MS,', 'clock, 1e9,'),
+  fault('waits for a slow record', '../../act/recorder', 'WRITE_MS = 1_000', 'WRITE_MS = 1e9'),
 ]);

@@ -218,7 +218,7 @@ noticedBy('unit/controller/workloads/writes', {}, [
   {
     title: 'claims annotations after its term',
     file: 'src/controller/workloads/observe/fetcher.ts',
-    from: ' || !this.#term.isValid(clock.now())',
+    from: ' || !this.#deps.term.isValid(clock.now())',
     to: '',
   },
   {

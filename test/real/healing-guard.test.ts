@@ -1,4 +1,5 @@
 /** What the guard leaves of the controllers' right to delete pods, on kube-apiserver. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { examineHealing } from '../../src/cli/doctor/cluster/healing.ts';
@@ -20,6 +21,7 @@ import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';
 import { inShort } from '../support/doctor/findings.ts';
 import { APP, agentPod, ENV, podAskingFor, withApp } from '../support/inject/pods.ts';
 import { shared } from '../support/installation/shared.ts';
+import { settingsWith } from '../support/leader.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { until } from '../support/until.ts';
 
@@ -105,7 +107,7 @@ await until('the guard is enforced', () => isGuarded(controller, kept.metadata))
 
 function replicaOf(pod: KubeObject) {
   const eligibility = { authorization: undefined, allowLoopback: false };
-  const replica = decodeWatchedPod(pod, eligibility, false, true)?.replica;
+  const replica = decodeWatchedPod(pod, eligibility, settingsWith({ healing: true }))?.replica;
   assert.ok(replica && isReplaceable(replica));
   return replica;
 }

@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { examineRollouts } from '../../src/cli/doctor/cluster/rollouts.ts';
 import { summarizePods } from '../../src/cli/doctor/pod/pod-summary.ts';
-import type { RolloutPod } from '../../src/controller/pods/rollout-pod.ts';
 import {
   isRecordGuarded,
   listRecords,
@@ -31,7 +30,6 @@ import { asKubeError } from '../../src/shared/kube/api/kube-error.ts';
 import { kindOf } from '../../src/shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/shared/wire/revision-record.ts';
-import { namespaceOf } from '../../src/shared/wire/secret-changes.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
 import { CHART } from '../support/chart/helm.ts';
 import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';
@@ -119,8 +117,8 @@ test('only a writer whose Role names a Secret is believed, and the controllers c
     { apiVersion, kind: 'RoleBinding', metadata, subjects, roleRef },
   ]);
   const believes = async (namespace: string, secret: string) => {
-    const secrets = new RealSecrets({ kube: controller, clock: systemClock });
-    secrets.setPods(namespaceOf(secret), [{ realSecrets: [secret] } as unknown as RolloutPod]);
+    const pods = { rolloutPodsIn: () => [{ realSecrets: [secret] }] };
+    const secrets = new RealSecrets({ kube: controller, clock: systemClock, pods });
     const report = new Map([[secret, { changedAt: 1, isNew: false }]]);
     await secrets.take({ namespace, serviceAccount: 'writer' }, report);
     return secrets.lastChange(secret) !== undefined;

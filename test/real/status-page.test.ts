@@ -223,7 +223,7 @@ test('the writers are shown with their releases and problems, as text, also on a
   for (const writer of [aWriter(), refused]) rig.kube.server.put(KINDS.deployments, writer);
   rig.leads();
   await rig.advanceSeconds(20);
-  const writers = listWriterStatuses(rig.monitor.writers(), () => true, true);
+  const writers = listWriterStatuses(rig.foundWriters(), () => true, true);
   const tab = await open(aStatus('kv-1', 'kv-1', { writers }));
   assert.match(await tab.getByRole('status').innerText(), /1 writer of real Secrets is missing/);
   const text = await region('Writers of real Secrets', tab).innerText();

@@ -442,7 +442,7 @@ test('a StatefulSet keeps its ready pods while it would not recreate them', asyn
 test('a member that has ended counts as down, even while the status of its StatefulSet still counts it', async () => {
   const app: App = { name: 'db', kind: STATEFUL, replicas: 3 };
   const world = await missedFor(DAY, app);
-  world.leader.take({ kind: 'gone', uid: world.podsOf(app)[1]?.uid ?? assert.fail() });
+  world.store.take({ kind: 'gone', uid: world.podsOf(app)[1]?.uid ?? assert.fail() });
   await world.clock.advanceAsync(MINUTE);
   assert.deepEqual(world.deleted, []);
 });

@@ -14,7 +14,7 @@ async function settle(cluster: ReturnType<typeof largeCluster>): Promise<void> {
   await cluster.advanceSeconds(50);
   await cluster.changeAllPods();
   await cluster.advanceSeconds(55);
-  assert.ok(cluster.rollouts?.hasCheckedAll());
+  assert.ok(cluster.hasCheckedAll());
 }
 
 test('a leader that has checked everything in the usual mix keeps little for each pod', async (t) => {
@@ -25,7 +25,7 @@ test('a leader that has checked everything in the usual mix keeps little for eac
   const before = liveBytes();
   await settle(second);
   const bytes = (liveBytes() - before) / PODS;
-  const workloads = [first, second].map(({ rollouts }) => rollouts?.workloads()?.length);
+  const workloads = [first, second].map((one) => one.workloads()?.length);
   assert.deepEqual(workloads, [PODS / 16, PODS / 8]);
   t.diagnostic(`${Math.round(bytes)} bytes per pod`);
   assert.ok(bytes > 500 && bytes < MAX_BYTES_PER_POD, `${bytes} bytes per pod`);

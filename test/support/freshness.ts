@@ -1,23 +1,21 @@
 import assert from 'node:assert/strict';
-import { registerFreshnessMetrics } from '../../src/controller/freshness/metrics.ts';
-import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
 import type { Replacement } from '../../src/controller/freshness/problems.ts';
 import { listWriters } from '../../src/controller/freshness/writers/deployments.ts';
 import { decodeWatchedPod } from '../../src/controller/pods/watched-pod.ts';
+import { every } from '../../src/shared/base/clock.ts';
 import type { KubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import { eventType } from '../../src/shared/kube/events/reasons.ts';
 import { podScope } from '../../src/shared/kube/follow-pods.ts';
-import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { parseExpiry } from '../../src/shared/wire/expiry.ts';
 import type { ProblemReason } from '../../src/shared/wire/problems/reported-by-pods.ts';
 import { inMemoryKube } from './kube/in-memory-kube.ts';
 import type { PodJson } from './kube/pod-json.ts';
 import { aPod, PodBuilder } from './kube/pods.ts';
+import { aLeader, newMetrics, settingsWith } from './leader.ts';
 import { recordedLog } from './telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from './virtual-clock.ts';
 
-const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
 const ANYONE = {
   authorization: undefined,
   allowLoopback: false,
@@ -48,7 +46,7 @@ export function saying(reason: ProblemReason, ...names: string[]): string {
   return JSON.stringify({ problems: [{ reason, names, time: 8e12 }] });
 }
 
-/** A standby's monitor on virtual time, with sidecars in memory. */
+/** A standby on virtual time, with sidecars in memory. */
 export class FreshnessRig {
   readonly clock = virtualClock(0, microtasksDone);
   readonly log = recordedLog(this.clock);
@@ -64,25 +62,22 @@ export class FreshnessRig {
   readonly reports: string[] = [];
   /** What the sidecar at an address answers. Undefined: nothing, until the deadline. */
   answer: (ip: string) => string | undefined = () => '{}';
-  /** What rollouts and healing say about each pod with rollouts. */
-  replacement: Replacement | 'unknown' | undefined;
+  /** What the turn of its workload says about each pod with rollouts. */
+  replacement: Replacement | undefined;
   /** Where a new leader starts its round, from 0 to 1. */
   random = 0;
   canUseVault = true;
-  readonly #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
+  readonly #metrics = newMetrics();
   #onWarning = (_uid: string) => {};
-  readonly monitor = new FreshnessMonitor({
+  readonly #controller = aLeader({
+    metrics: this.#metrics,
     clock: this.clock,
     logger: this.log.logger,
     random: () => this.random,
-    tokens: undefined,
     canUseVault: () => this.canUseVault,
-    kube: { json: (request) => this.reviewer.json(request) },
+    kube: { json: (request) => this.reviewer.json(request), stream: () => assert.fail() },
     scope: { includes: (namespace) => this.scope.includes(namespace) },
-    replacementOf: () => this.replacement,
     write: (notice) => void this.notices.push(notice),
-    onSecrets: ({ namespace, serviceAccount }, secrets) =>
-      void this.reports.push(`${namespace}/${serviceAccount} ${[...secrets.keys()].join()}`),
     ask: ({ ip }) => {
       this.questions.push(ip);
       const body = this.answer(ip);
@@ -98,21 +93,34 @@ export class FreshnessRig {
     },
     listWriters: (signal) => listWriters(this.kube.client, this.scope, signal),
   });
+  readonly pods = this.#controller.pods;
+  readonly leader = this.#controller.leader;
 
   constructor(pods: readonly (PodBuilder | PodJson)[]) {
-    registerFreshnessMetrics(this.#metrics, this.monitor);
+    this.leader.memory.realSecrets.take = async ({ namespace, serviceAccount }, secrets) =>
+      void this.reports.push(`${namespace}/${serviceAccount} ${[...secrets.keys()].join()}`);
     this.lists(pods);
   }
 
+  findings = () => this.leader.work?.checker.findings();
+
+  foundWriters = () => this.leader.work?.checker.writers();
+
+  oldestCheck = () => this.leader.oldestChecks().sidecars;
+
   lists(pods: readonly (PodBuilder | PodJson)[]): void {
-    this.monitor.take({ kind: 'sync-started' });
+    this.pods.take({ kind: 'sync-started' });
     for (const pod of pods) this.sees(pod);
-    this.monitor.take({ kind: 'sync-finished' });
+    this.pods.take({ kind: 'sync-finished' });
   }
 
   sees(pod: PodBuilder | PodJson): void {
-    const facts = decodeWatchedPod(pod instanceof PodBuilder ? pod.build() : pod, ANYONE);
-    this.monitor.take({ kind: 'pod', facts: facts ?? assert.fail() });
+    const facts = decodeWatchedPod(
+      pod instanceof PodBuilder ? pod.build() : pod,
+      ANYONE,
+      settingsWith({ rollouts: true }),
+    );
+    this.pods.take({ kind: 'pod', facts: facts ?? assert.fail() });
   }
 
   /** The kubelet records the sidecar's warning. */
@@ -122,7 +130,16 @@ export class FreshnessRig {
 
   leads(): AbortController {
     const term = new AbortController();
-    this.monitor.lead({ signal: term.signal, isValid: () => !term.signal.aborted });
+    this.leader.lead({ signal: term.signal, isValid: () => !term.signal.aborted });
+    if (this.replacement) {
+      const takeTurns = () => {
+        for (const { uid } of this.pods.all())
+          this.leader.work?.problems.setReplacement(uid, this.replacement);
+      };
+      takeTurns();
+      const turns = every(this.clock, 15_000, takeTurns);
+      term.signal.addEventListener('abort', () => turns[Symbol.dispose]());
+    }
     return term;
   }
 

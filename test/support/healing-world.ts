@@ -1,25 +1,24 @@
 /** A cluster on virtual time, whose workloads recreate their pods, with a controller that heals. */
+
 import assert from 'node:assert/strict';
+import type { PodStore } from '../../src/controller/pods/store.ts';
 import { decodeWatchedPod } from '../../src/controller/pods/watched-pod.ts';
-import { startWorkloads, type Workloads } from '../../src/controller/workloads/workloads.ts';
 import { pause } from '../../src/shared/base/clock.ts';
 import type { KubeClient, KubeRequest } from '../../src/shared/kube/api/kube-client.ts';
 import { FinalKubeError, type KubeError } from '../../src/shared/kube/api/kube-error.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
-import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import type { KubeObject } from './chart/rendered-chart.ts';
 import { deniedList } from './kube/rbac-denial.ts';
-import { grants } from './rollouts/rollout-world.ts';
+import { aLeader, newMetrics, settingsWith } from './leader.ts';
 import { virtualClock } from './virtual-clock.ts';
 
 const GUARD_DENIAL = 'the controllers of kubernetes-vault may change only a pod that they name';
 
 export const START_MS = 20_000;
+const SETTINGS = settingsWith({ healing: true });
 const GRACE_MS = 5_000;
-const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
-const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
 export interface App {
   readonly name: string;
@@ -81,8 +80,8 @@ export class HealingWorld {
   deletionError: KubeError | undefined;
   /** Is called after each change of a pod. */
   onChange: (pod: SimPod) => void = () => {};
-  leader!: Workloads;
-  readonly #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
+  store!: PodStore;
+  readonly #metrics = newMetrics();
   #inFlight = 0;
   #made = 0;
   #term = new AbortController();
@@ -93,33 +92,20 @@ export class HealingWorld {
     this.#term = new AbortController();
     const { clock } = this;
     const kube = { json: (request: KubeRequest) => this.#answer(request) } as KubeClient;
-    const usual = grants();
-    const settings = {
-      ...usual,
-      rollouts: { ...usual.rollouts, enabled: false },
-      healing: { enabled: true },
-      kubernetes: { serviceNamespace: 'kubernetes-vault', watch: { kind: 'matching', regex: /./ } },
-    } as const;
-    this.leader = startWorkloads({
-      settings,
+    const { pods, leader } = aLeader({
+      settings: SETTINGS,
       kube,
       clock,
-      random: () => 0,
       metrics: this.#metrics,
-      policy: new PolicyProbe({ client: kube, clock, variables: {}, settings }),
-      logger: SILENT,
+      policy: new PolicyProbe({ client: kube, clock, variables: {}, settings: SETTINGS }),
       write: (notice) => this.notices.push(notice),
-      confirmPods: async () => true,
-      vault: { send: () => assert.fail('only rollouts read Vault'), close() {} },
       hasVault: async () => this.hasVault,
-      mayCheck: () => true,
-      isTokenGone: () => false,
-      onObsolete() {},
     });
-    this.leader.take({ kind: 'sync-started' });
+    this.store = pods;
+    this.store.take({ kind: 'sync-started' });
     for (const pod of this.pods.values()) this.#report(pod);
-    this.leader.take({ kind: 'sync-finished' });
-    this.leader.lead({ signal: this.#term.signal, isValid: () => true });
+    this.store.take({ kind: 'sync-finished' });
+    leader.lead({ signal: this.#term.signal, isValid: () => true });
   }
 
   /** The deletions that the metrics of all leaders have counted. */
@@ -147,7 +133,7 @@ export class HealingWorld {
   }
 
   remedyOf(app: App): string {
-    return String(this.leader.remedyFor((this.missedOf(app)[0] ?? assert.fail()).uid));
+    return String(this.store.remedies.get((this.missedOf(app)[0] ?? assert.fail()).uid));
   }
 
   change(pod: SimPod, change: Partial<SimPod>): void {
@@ -187,7 +173,7 @@ export class HealingWorld {
     if (pod.isOnLostNode) return;
     this.#after(GRACE_MS, () => {
       this.pods.delete(pod.uid);
-      this.leader.take({ kind: 'gone', uid: pod.uid });
+      this.store.take({ kind: 'gone', uid: pod.uid });
       if (app.kind !== undefined) this.#after(2_000, () => replace(pod.name));
     });
   }
@@ -198,8 +184,8 @@ export class HealingWorld {
 
   #report(pod: SimPod): void {
     const eligibility = { authorization: undefined, allowLoopback: false };
-    const facts = decodeWatchedPod(jsonOf(pod), eligibility, false, true) ?? assert.fail();
-    this.leader?.take({ kind: 'pod', facts });
+    const facts = decodeWatchedPod(jsonOf(pod), eligibility, SETTINGS) ?? assert.fail();
+    this.store?.take({ kind: 'pod', facts });
   }
 
   #workloadOf(app: App): KubeObject {

@@ -7,10 +7,7 @@ import { createDelivery, keepTokensAlive } from '../../src/bin/controller/delive
 import { podReadiness, watchPods } from '../../src/bin/controller/pod-watch.ts';
 import type { ControllerVault } from '../../src/bin/controller/vault.ts';
 import { watchState } from '../../src/bin/controller/watch-state.ts';
-import { manageWorkloads } from '../../src/bin/controller/workloads.ts';
 import { ReverseConnections } from '../../src/controller/delivery/reverse-connections.ts';
-import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
-import { VariablesMonitor } from '../../src/controller/freshness/variables.ts';
 import { createLog } from '../../src/shared/base/logger.ts';
 import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { kubeletVersions } from '../../src/shared/kube/kubelet-versions.ts';
@@ -19,12 +16,12 @@ import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import type { VaultClient } from '../../src/shared/vault/client/vault-client.ts';
 import { ask } from '../embedded/in-memory.ts';
 import { simKubeClient } from './kube/sim-kube-client.ts';
+import { aLeader } from './leader.ts';
 import { seededRandom } from './seeded-random.ts';
 import { send } from './vault/in-memory-vault.ts';
 import { virtualClock } from './virtual-clock.ts';
 
 const ignore = () => {};
-const never = () => new Promise<never>(ignore);
 const NO_USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
 
 /** The parts of a leader that keep something for each pod, among the benchmark's usual mix and on virtual time. */
@@ -62,33 +59,32 @@ export function largeCluster(pods: number, makePod: PodMaker) {
   const versionOf = kubeletVersions(kube, clock);
   const policy = new PolicyProbe({ ...context, client: kube });
   const tokens = keepTokensAlive(context, vault);
-  const workloads = manageWorkloads(context, vault, tokens, {
-    policy,
-    write: ignore,
-    onObsolete: ignore,
-  });
-  const reverse = new ReverseConnections(clock);
-  const delivery = createDelivery(context, vault, { report: ignore, policy }, versionOf, reverse);
-  const freshness = new FreshnessMonitor({
-    canUseVault: () => true,
+  const { pods: store, leader } = aLeader({
     ...context,
+    policy,
     tokens,
-    write: ignore,
+    vault: client,
+    kubeletVersionOf: versionOf,
     ask: async () => ({ at: clock.wallClock() }),
-    followWarnings: never,
-    listWriters: never,
-    scope: { includes: () => true },
   });
-  const appVariables = new VariablesMonitor(versionOf, ignore);
-  const workers = [workloads, delivery, tokens, freshness, appVariables];
+  const reports = { report: ignore, policy, pods: store };
+  const delivery = createDelivery(
+    context,
+    vault,
+    reports,
+    versionOf,
+    new ReverseConnections(clock),
+  );
   const term = { signal: new AbortController().signal, isValid: () => true };
-  for (const worker of workers) worker?.lead(term);
+  for (const worker of [delivery, tokens, leader]) worker?.lead(term);
 
   return {
-    rollouts: workloads.rollouts,
+    hasCheckedAll: () => leader.work?.reconciler.hasCheckedAll(),
+    workloads: () => leader.work?.reconciler.workloads(),
     start(): void {
       watchPods(context, podReadiness(), (event) => {
-        for (const worker of workers) worker?.take(event);
+        for (const stored of store.take(event))
+          for (const queue of [delivery, tokens]) queue?.take(stored);
       });
     },
     advanceSeconds: (seconds: number) => virtual.advanceAsync(seconds * 1_000),

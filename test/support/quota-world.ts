@@ -6,6 +6,7 @@ import type { VaultClient, VaultRequest } from '../../src/shared/vault/client/va
 import { checkAnswer } from '../../src/shared/vault/client/vault-error.ts';
 import { aPod, manyPods, type PodBuilder } from './delivery/pods.ts';
 import { type Call, Rig, replied } from './delivery/rig.ts';
+import { grants } from './leader.ts';
 import { seededRandom } from './seeded-random.ts';
 import { recordedLog } from './telemetry/recorded-log.ts';
 
@@ -98,8 +99,7 @@ export class QuotaWorld {
     const schedule = new Schedule({
       clock,
       random: this.#random,
-      intervalMs: 60_000,
-      settings: { rollouts: { maxChecksPerSecond: 60 } },
+      settings: grants(),
       mayCheck: (path) => this.throttle.takePermit('secrets', path),
     });
     for (let team = 0; team < count; team += 1)

@@ -1,7 +1,6 @@
 import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
 import { checkWatch } from '../../controller/election/fitness/watch-check.ts';
 import { decodeWatchedPod } from '../../controller/pods/watched-pod.ts';
-import { WorkingImages } from '../../controller/pods/working-images.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import {
   createPodsApi,
@@ -32,23 +31,18 @@ export function watchPods(
   const { settings, kube, clock, random, logger, progress } = context;
   const { watch, podSelector } = settings.kubernetes;
   const options = eligibilityOptions(settings, context.variables);
-  const { rollouts, healing, tokens } = settings;
-  const decode = (json: Pod) =>
-    decodeWatchedPod(json, options, rollouts.enabled, healing.enabled, tokens.keepAlive);
+  const decode = (json: Pod) => decodeWatchedPod(json, options, settings);
   const pods = createPodsApi(kube, podScope(watch), podSelector, decode);
   const onUnreadable = (pod: string, error: TypeError) =>
     logger.error(
       { pod, error },
       'cannot read this pod, so it is not served: please report this bug',
     );
-  const images = new WorkingImages();
   const follower = followPods({
     pods: { ...pods, onUnreadable },
     clock,
     random,
-    sink(event) {
-      for (const corrected of images.correct(event)) sink(corrected);
-    },
+    sink,
     onPosition: (version, isChange) => progress.advanced(version, isChange),
     report(report) {
       progress.take(report);

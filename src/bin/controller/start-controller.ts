@@ -1,7 +1,5 @@
 import { ReverseConnections } from '../../controller/delivery/reverse-connections.ts';
-import { VariablesMonitor } from '../../controller/freshness/variables.ts';
-import { PodIndex } from '../../controller/status/collect/pod-index.ts';
-import type { WorkloadsDeps } from '../../controller/workloads/workloads.ts';
+import { PodStore } from '../../controller/pods/store.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
@@ -14,13 +12,12 @@ import { registerCheckMetrics } from '../../shared/telemetry/metrics/oldest-chec
 import { type ControllerDeps, createControllerContext } from './context.ts';
 import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startMonitoredElection } from './fitness.ts';
-import { monitorFreshness } from './freshness.ts';
+import { createLeader } from './leader.ts';
 import { serveMetrics } from './metrics.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
 import { serveReversePort } from './reverse-port.ts';
 import { serveStatus } from './status.ts';
 import { openVault } from './vault.ts';
-import { manageWorkloads, reportsOfDelivery } from './workloads.ts';
 
 export interface Controller {
   /** @throws CaFetchError, InvalidTokenError: errors that only a restart can fix */
@@ -60,42 +57,41 @@ export async function startController(
   const { write, history } = reporting;
   const policy = new PolicyProbe({ ...context, client: context.kube });
   const tokens = starting.use(keepTokensAlive(context, vault));
-  const onObsolete: WorkloadsDeps['onObsolete'] = (uid, why) => delivery.noteObsolete(uid, why);
-  const workloads = starting.use(
-    manageWorkloads(context, vault, tokens, { policy, write, onObsolete }),
+  const pods = new PodStore(context);
+  const { report } = reporting;
+  const delivery = createDelivery(
+    context,
+    vault,
+    { report, policy, pods },
+    kubeletVersionOf,
+    reverse,
   );
-  const { rollouts, obsoletePods } = workloads;
-  const reports = reportsOfDelivery(reporting.report, policy, workloads);
-  const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
-  const freshness = starting.use(
-    monitorFreshness(context, vault.contact, tokens, write, reverse, workloads),
-  );
-  const oldestChecks = () => ({ ...rollouts?.oldestChecks(), sidecars: freshness.oldestCheck() });
+  const forLeader = { pods, delivery, tokens, policy, kubeletVersionOf, write };
+  const leader = starting.use(createLeader(context, vault, reverse, forLeader));
+  const oldestChecks = () => leader.oldestChecks();
   registerCheckMetrics(context.metrics, oldestChecks);
-  const appVariables = starting.use(new VariablesMonitor(kubeletVersionOf, write));
-  const workers = [workloads, delivery, tokens, freshness, appVariables];
   const onTerm = (term: Term) => {
-    for (const worker of workers) worker?.lead(term);
+    for (const worker of [delivery, tokens, leader]) worker?.lead(term);
   };
   const { election, roster, fitness } = starting.use(
     await startMonitoredElection({ ...context, onTerm, vault: vault.contact, write }),
   );
 
-  const pods = podReadiness();
-  const podsCheck = { name: 'pods', state: () => pods.state() };
+  const watch = podReadiness();
+  const podsCheck = { name: 'pods', state: () => watch.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
-  const parts = { vault, delivery, freshness, rollouts, election, roster, fitness, memory };
-  const podIndex = new PodIndex({ setup: settings.namespaceRoles });
-  const shown = { checks, chains, oldestChecks, history, obsoletePods, podIndex };
+  const parts = { vault, pods, delivery, leader, election, roster, fitness, memory };
+  const shown = { checks, chains, oldestChecks, history };
   starting.use(await serveStatus({ ...context, ...parts, ...shown }));
   starting.use(await serveReversePort(context, reverse));
 
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {
-    for (const worker of [...workers, podIndex]) worker?.take(event);
+    for (const stored of pods.take(event))
+      for (const queue of [delivery, tokens]) queue?.take(stored);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
-  starting.use(watchPods(context, pods, onPodEvent));
+  starting.use(watchPods(context, watch, onPodEvent));
 
   const campaigning = pendingListed.promise.then(async () => {
     await fitness.untilEligible(vault.ready);

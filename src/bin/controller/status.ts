@@ -1,17 +1,18 @@
 import { problemOf } from '../../controller/delivery/classify.ts';
 import type { DeliveryController } from '../../controller/delivery/delivery-controller.ts';
 import type { VaultContact } from '../../controller/election/fitness/vault-contact.ts';
-import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
+import type { Leader } from '../../controller/leader.ts';
+import type { PodStore } from '../../controller/pods/store.ts';
 import { peerHealth } from '../../controller/status/collect/controllers.ts';
 import { groupPods, PodGrouper } from '../../controller/status/collect/groups.ts';
 import type { History } from '../../controller/status/collect/history.ts';
 import { listOldestChecks } from '../../controller/status/collect/oldest-checks.ts';
+import { listOtherPods } from '../../controller/status/collect/other-pods.ts';
 import {
   leadership,
   type OwnController,
   ownStatus,
 } from '../../controller/status/collect/own-controller.ts';
-import type { PodIndex } from '../../controller/status/collect/pod-index.ts';
 import { listRevisions } from '../../controller/status/collect/revisions.ts';
 import { listRotations } from '../../controller/status/collect/rotations.ts';
 import { listRunning } from '../../controller/status/collect/running.ts';
@@ -20,8 +21,6 @@ import { listWriterStatuses } from '../../controller/status/collect/writers.ts';
 import { encryptedStatusRoute } from '../../controller/status/encrypted-status.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
 import { parseFilter, timeText } from '../../controller/status/status.ts';
-import type { ObsoletePods } from '../../controller/workloads/observe/obsolete-pods.ts';
-import type { RolloutController } from '../../controller/workloads/rollout-controller.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { GetTextOptions } from '../../shared/base/get-text.ts';
 import { forEachInSlices } from '../../shared/base/time-slices.ts';
@@ -36,13 +35,11 @@ import { listedPeers, type Roster } from './election.ts';
 interface StatusDeps extends ControllerContext, OwnController {
   readonly vault: OwnController['vault'] & { readonly contact: Pick<VaultContact, 'unfitness'> };
   readonly delivery: DeliveryController;
-  readonly obsoletePods: ObsoletePods;
-  readonly freshness: FreshnessMonitor;
-  readonly rollouts: RolloutController | undefined;
+  readonly pods: PodStore;
+  readonly leader: Leader;
   readonly roster: Roster;
   readonly oldestChecks: () => OldestChecks;
   readonly history: History;
-  readonly podIndex: PodIndex;
 }
 
 /**
@@ -74,8 +71,7 @@ export async function serveStatus(deps: StatusDeps): Promise<Disposable> {
 }
 
 function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
-  const { settings, clock, delivery, freshness, rollouts, election, roster, history, podIndex } =
-    deps;
+  const { settings, clock, delivery, pods, leader, election, roster, history } = deps;
   const setup = settings.namespaceRoles;
   const healthOf = peerHealth(settings.health.port, deps);
   return async (filterText) => {
@@ -94,14 +90,15 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     });
     delivery.confirmLead();
     const isLeader = election.leader()?.isUs === true;
-    const findings = freshness.findings();
-    const running = listRunning(findings, isLeader, rollouts?.hasCheckedAll());
+    const { checker, reconciler } = leader.work ?? {};
+    const findings = checker?.findings();
+    const running = listRunning(findings, isLeader, reconciler?.hasCheckedAll());
     const listed = waitingUids.union(new Set(findings?.podsWithProblems.map(({ pod }) => pod.uid)));
-    const checks = { clock, isChecked: (uid: string) => freshness.isChecked(uid) };
-    const fromIndex = isLeader && (await podIndex.list(filter, listed, checks));
+    const checks = { clock, isChecked: (uid: string) => checker?.isChecked(uid) === true };
+    const otherPods = isLeader && (await listOtherPods(pods.all(), filter, listed, checks));
     // A pod that lacks our init container waits, even if it runs.
-    const stateOf = (uid: string) => (waitingUids.has(uid) ? 'waiting' : podIndex.stateOf(uid));
-    const workloads = rollouts && (rollouts.workloads() ?? []);
+    const stateOf = (uid: string) => (waitingUids.has(uid) ? 'waiting' : pods.get(uid)?.state.kind);
+    const workloads = settings.rollouts.enabled && (reconciler?.workloads() ?? []);
     const now = clock.wallClock();
     return {
       time: timeText(now),
@@ -111,11 +108,11 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       waiting: waiting.result(),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
-      ...fromIndex,
-      writers: listWriterStatuses(freshness.writers(), filter, isLeader, findings?.servedSecrets),
+      ...otherPods,
+      writers: listWriterStatuses(checker?.writers(), filter, isLeader, findings?.servedSecrets),
       ...(workloads && {
         rollouts: groupWorkloads(workloads, filter, setup),
-        revisions: listRevisions(workloads, filter, deps.obsoletePods.found()),
+        revisions: listRevisions(workloads, filter, leader.memory.obsoletePods.found()),
         rotations: listRotations(workloads, filter, now),
       }),
       oldestChecks: listOldestChecks(deps.oldestChecks(), now),

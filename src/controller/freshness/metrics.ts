@@ -4,7 +4,7 @@ import {
 } from '../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import type { RunningProblem } from '../../shared/wire/problems/running-pods.ts';
-import type { FreshnessMonitor } from './monitor.ts';
+import type { Checker } from './checker.ts';
 import type { Writer } from './writers/writer-checker.ts';
 
 /** Tenants choose the names of releases, so the number of their time series needs a limit. */
@@ -17,12 +17,13 @@ const NO_NAMES = { app_namespace: '', workload: '', subject: '' };
  */
 export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
-  monitor: Pick<FreshnessMonitor, 'findings' | 'writers'>,
+  currentChecker: () => Pick<Checker, 'findings' | 'writers'> | undefined,
 ): void {
   const { withProblems, appMistakes, unchecked, stranded, notReplaced, missingWriters } =
     metrics.secrets;
   metrics.onScrape(() => {
-    const findings = monitor.findings();
+    const checker = currentChecker();
+    const findings = checker?.findings();
     withProblems.reset();
     appMistakes.reset();
     unchecked.remove();
@@ -31,7 +32,7 @@ export function registerFreshnessMetrics(
     missingWriters.reset();
     if (findings === undefined) return;
     unchecked.set(findings.unchecked);
-    countMissingWriters(metrics.secrets, monitor.writers()?.writers ?? []);
+    countMissingWriters(metrics.secrets, checker?.writers()?.writers ?? []);
     // A problem that may be wrong or a duplicate is shown only by the status page and `doctor`.
     const ofPods = findings.podsWithProblems.map(({ problems }) =>
       problems.filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics),

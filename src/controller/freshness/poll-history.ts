@@ -1,5 +1,6 @@
 import type { Timing } from '../../shared/base/clock.ts';
-import type { PodIdentity, RunningPod } from '../pods/running-pod.ts';
+import type { PodIdentity } from '../pods/running-pod.ts';
+import { runningOf, type StoredPod } from '../pods/stored-pod.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import type { SidecarAnswer } from './problems.ts';
 
@@ -16,17 +17,15 @@ export class PollHistory {
   readonly lastAnswers = new Map<string, SidecarAnswer>();
   /** The sidecars that did not answer their latest poll, including those that may be silent on purpose. */
   readonly silent = new Set<string>();
-  /** The pods that could not be checked, with or without a sidecar. */
+  /** Those of them that should have answered. */
   readonly unchecked = new Set<string>();
   #termEndedAt: number | undefined;
 
-  startTerm(pods: Iterable<RunningPod | 'unknown'>, { clock, random }: Timing): void {
+  startTerm(sidecars: readonly PodIdentity[], { clock, random }: Timing): void {
     const now = clock.now();
     if (this.#termEndedAt !== undefined && now - this.#termEndedAt <= MAX_LAPSE_MS) return;
     for (const results of [this.lastAnswers, this.silent, this.unchecked]) results.clear();
-    const uids = [...pods].flatMap((pod) =>
-      pod !== 'unknown' && pod.kind === 'sidecar' ? pod.uid : [],
-    );
+    const uids = sidecars.map(({ uid }) => uid);
     // All controllers list the pods in the same order. Leaders that keep restarting would never reach the last ones.
     const start = Math.floor(random() * uids.length);
     this.schedule.startFirstRound([...uids.slice(start), ...uids.slice(0, start)], now);
@@ -36,7 +35,13 @@ export class PollHistory {
     this.#termEndedAt = now;
   }
 
-  forget(pod: PodIdentity): void {
+  changed(pod: StoredPod, previous: StoredPod | undefined): void {
+    if (previous && runningOf(pod)?.kind !== 'sidecar') this.removed(previous);
+  }
+
+  removed(stored: StoredPod): void {
+    const pod = runningOf(stored);
+    if (pod?.kind !== 'sidecar') return;
     this.schedule.remove(pod);
     for (const results of [this.lastAnswers, this.silent, this.unchecked]) results.delete(pod.uid);
   }

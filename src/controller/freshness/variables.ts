@@ -1,77 +1,49 @@
 import { inBackground } from '../../shared/base/background.ts';
 import { leadersNotice, type PodNotice } from '../../shared/kube/events/events-api.ts';
-import { hasSucceeded } from '../../shared/kube/init-facts.ts';
-import type { KubeletVersionOf, VariablesOnNode } from '../../shared/kube/kubelet-versions.ts';
-import type { PodFacts } from '../../shared/kube/pod-facts.ts';
-import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
+import type { KubeletVersionOf } from '../../shared/kube/kubelet-versions.ts';
 import { UNREADABLE_VARIABLES } from '../../shared/kube/sandbox.ts';
 import { A_REAL_SECRET } from '../../shared/wire/from-vault.ts';
 import { oldKubeletProblem } from '../../shared/wire/old-kubelet.ts';
+import type { PodStore } from '../pods/store.ts';
+import type { StoredPod } from '../pods/stored-pod.ts';
 
-type Suspicion = 'unreadable' | 'old-kubelet';
-
-interface SuspectPod extends VariablesOnNode, Pick<PodFacts, 'uid' | 'namespace' | 'name'> {
-  readonly suspicion: Suspicion;
+export interface VariablesDeps {
+  readonly pods: PodStore;
+  readonly kubeletVersionOf: KubeletVersionOf;
+  readonly write: (notice: PodNotice) => void;
 }
 
-/**
- * Warns about each pod whose variables were delivered, but whose kubelet can't read their file, or is too old for them.
- * Once a pod's check has begun, only the suspicion is stored, so that it is not checked twice.
- */
-export class VariablesMonitor extends PodKeeper<SuspectPod | Suspicion, Disposable> {
-  readonly #versionOf: KubeletVersionOf;
-  readonly #write: (notice: PodNotice) => void;
-
-  constructor(versionOf: KubeletVersionOf, write: (notice: PodNotice) => void) {
-    super();
-    this.#versionOf = versionOf;
-    this.#write = write;
-  }
-
-  protected see(facts: PodFacts): void {
-    const { uid, namespace, name, variables } = facts;
-    const suspicion = suspicionOf(facts);
-    if (!variables || !suspicion) {
-      this.forget(uid);
-    } else if (this.pods.get(uid) !== suspicion) {
-      const pod = { uid, namespace, name, suspicion, ...variables };
-      this.pods.set(uid, pod);
-      if (this.work !== undefined) void this.#check(pod);
-    }
-  }
-
-  protected forget(uid: string): void {
-    this.pods.delete(uid);
-  }
-
-  /** The pods take turns, so that a new leader does not ask about all nodes at once. */
-  protected startWork(): Disposable {
-    return inBackground(async (signal) => {
-      for (const pod of this.pods.values()) if (!signal.aborted) await this.#check(pod);
-    });
-  }
-
-  async #check(pod: SuspectPod | Suspicion): Promise<void> {
-    if (typeof pod === 'string') return;
-    this.pods.set(pod.uid, pod.suspicion);
-    if (pod.suspicion === 'unreadable') return this.#write(unreadableVariablesWarning(pod));
-    const version = await this.#versionOf(pod.node);
-    // Without an answer, the pod's next change or the next term tries again.
-    if (version === undefined && this.pods.get(pod.uid) === pod.suspicion)
-      this.pods.set(pod.uid, pod);
-    const problem = oldKubeletProblem(version, pod.origin);
-    if (problem !== undefined) this.#write(oldKubeletWarning(pod, problem));
-  }
-}
-
-/**
- * A sidecar reports an old kubelet itself, also when it follows the init container in a Job. So does an init container
- * that learns the version from a push. But a pod with `vault-role` gets no push.
- */
-function suspicionOf(pod: PodFacts): Suspicion | undefined {
-  if (pod.hasUnreadableVariables) return 'unreadable';
-  const hasNoSidecar = hasSucceeded(pod.initState) && !pod.initContainer?.endsWith('-sidecar');
-  return hasNoSidecar ? 'old-kubelet' : undefined;
+/** Warns once in a term about each pod whose variables were delivered, but whose kubelet can't read them, or is too old. */
+export function checkVariables({ pods, kubeletVersionOf, write }: VariablesDeps): Disposable {
+  /** The UIDs of the pods that are still to be checked. If a node doesn't answer, the pod's next change tries again. */
+  const unchecked = new Set(pods.all().flatMap(({ uid, variables }) => (variables ? [uid] : [])));
+  const check = async (pod: StoredPod | undefined) => {
+    if (pod?.variables === undefined || !unchecked.delete(pod.uid)) return;
+    const { suspicion, node, origin } = pod.variables;
+    if (suspicion === 'unreadable') return write(unreadableVariablesWarning(pod));
+    const version = await kubeletVersionOf(node);
+    if (version === undefined && pods.get(pod.uid)) unchecked.add(pod.uid);
+    const problem = oldKubeletProblem(version, origin);
+    if (problem !== undefined) write(oldKubeletWarning(pod, problem));
+  };
+  const running = new DisposableStack();
+  running.use(
+    pods.listen({
+      changed(pod, previous) {
+        const suspicion = pod.variables?.suspicion;
+        if (suspicion && suspicion !== previous?.variables?.suspicion) unchecked.add(pod.uid);
+        void check(pod);
+      },
+      removed: ({ uid }) => unchecked.delete(uid),
+    }),
+  );
+  // The pods take turns, so that a new leader does not ask about all nodes at once.
+  running.use(
+    inBackground(async (signal) => {
+      for (const uid of [...unchecked]) if (!signal.aborted) await check(pods.get(uid));
+    }),
+  );
+  return running;
 }
 
 export function unreadableVariablesWarning({ uid, namespace, name }: PodNotice['pod']): PodNotice {

@@ -2,18 +2,13 @@
 
 import type { Clock } from '../../shared/base/clock.ts';
 import { RecentMap } from '../../shared/kube/events/event-queue.ts';
-import { hasEnded, isServed, type PodEvent, type PodFacts } from '../../shared/kube/pod-facts.ts';
-import { Relist } from '../../shared/kube/relist.ts';
+import { hasEnded, isServed, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { DeliveryReport } from '../delivery/reporters/delivery-report.ts';
 import type { Replica } from './replica.ts';
+import type { StoredPod } from './stored-pod.ts';
 
-/** A pod whose init container has yet to succeed. */
-interface Attempt {
-  readonly login: string;
-  /** The pods for which its refusal counts: those of its namespace, or all. */
-  readonly scope: string;
-  /** Otherwise, its start proves nothing, because a restarted sidecar can go on with its old token. */
-  needsLogin: boolean;
+interface Pods {
+  get(uid: string): StoredPod | undefined;
 }
 
 const ALL_NAMESPACES = '*';
@@ -25,29 +20,44 @@ const MAX_REMEMBERED = 10_000;
  */
 export class Logins {
   readonly #clock: Clock;
-  /** By UID. */
-  readonly #attempts = new Map<string, Attempt>();
-  readonly #relist = new Relist(this.#attempts);
-  /** By `SCOPE LOGIN`. */
+  readonly #pods: Pods;
+  /** The UIDs of the pods that can't start without a login. A restarted sidecar can go on with its old token. */
+  readonly #mustLogIn = new Set<string>();
+  /** By `NAMESPACE LOGIN`. */
   readonly #refusedAt = new RecentMap<number>(MAX_REMEMBERED);
   /** By login. */
   readonly #acceptedAt = new RecentMap<number>(MAX_REMEMBERED);
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, pods: Pods) {
     this.#clock = clock;
+    this.#pods = pods;
   }
 
-  take(event: PodEvent): void {
-    if (event.kind === 'pod') this.#see(event.facts);
-    for (const uid of this.#relist.take(event)) this.#attempts.delete(uid);
+  changed(_pod: StoredPod, _previous: StoredPod | undefined, facts: PodFacts): void {
+    const { uid, ourContainer, initState, failure } = facts;
+    if (ourContainer?.login === undefined) return;
+    const { login, createdAt, blocksApp } = ourContainer;
+    const now = this.#clock.wallClock();
+    if (isServed(facts) || (initState.kind === 'running' && initState.sidecarStarted)) {
+      // Of a login that this controller hasn't followed, it knows only the earliest possible time.
+      raise(this.#acceptedAt, login, this.#mustLogIn.delete(uid) ? now : createdAt);
+      return;
+    }
+    if (blocksApp) this.#mustLogIn.add(uid);
+    if (failure?.cause === 'untrusted-token')
+      this.#noteRefusal(facts, hasEnded(facts) || facts.deleting ? createdAt : now);
+  }
+
+  removed({ uid }: StoredPod): void {
+    this.#mustLogIn.delete(uid);
   }
 
   /** A pod that waits for a push keeps running after a refusal, so only its answer to the leader shows that. */
   takeReport(report: DeliveryReport): void {
     if (report.kind !== 'push-failed' || report.symptom.reason !== 'login-refused') return;
-    const attempt = this.#attempts.get(report.pod.uid);
-    if (attempt && report.symptom.cause === 'untrusted-token')
-      this.#noteRefusal(attempt, this.#clock.wallClock());
+    const pod = this.#pods.get(report.pod.uid)?.starting;
+    if (pod && report.symptom.cause === 'untrusted-token')
+      this.#noteRefusal(pod, this.#clock.wallClock());
   }
 
   /** Whether the latest evidence says that this pod's replacement couldn't log in. */
@@ -59,29 +69,11 @@ export class Logins {
     );
   }
 
-  #see(facts: PodFacts): void {
-    const { uid, namespace, ourContainer, initState, failure } = facts;
+  #noteRefusal({ uid, namespace, ourContainer }: PodFacts, at: number): void {
     if (ourContainer?.login === undefined) return;
-    const { login, createdAt, isInjected, blocksApp } = ourContainer;
-    const now = this.#clock.wallClock();
-    const earlier = this.#attempts.get(uid);
-    this.#attempts.delete(uid);
-    if (isServed(facts) || (initState.kind === 'running' && initState.sidecarStarted)) {
-      // Of a login that this controller hasn't followed, it knows only the earliest possible time.
-      raise(this.#acceptedAt, login, earlier?.needsLogin ? now : createdAt);
-      return;
-    }
-    const scope = isInjected ? ALL_NAMESPACES : namespace;
-    const attempt = { login, scope, needsLogin: blocksApp || earlier?.needsLogin === true };
-    const mayRetry = !(hasEnded(facts) || facts.deleting);
-    if (mayRetry) this.#attempts.set(uid, attempt);
-    if (failure?.cause === 'untrusted-token')
-      this.#noteRefusal(attempt, mayRetry ? now : createdAt);
-  }
-
-  #noteRefusal(attempt: Attempt, at: number): void {
-    attempt.needsLogin = true;
-    raise(this.#refusedAt, `${attempt.scope} ${attempt.login}`, at);
+    this.#mustLogIn.add(uid);
+    const scope = ourContainer.isInjected ? ALL_NAMESPACES : namespace;
+    raise(this.#refusedAt, `${scope} ${ourContainer.login}`, at);
   }
 }
 

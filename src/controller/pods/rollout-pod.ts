@@ -17,7 +17,14 @@ import type {
   PodStatus,
 } from '../../shared/wire/kubernetes.ts';
 import type { ParsedVersionReport } from '../../shared/wire/versions.ts';
-import type { GrantedLease, GrantedVersion } from './granted-paths.ts';
+import {
+  type GrantedLease,
+  type GrantedVersion,
+  type GrantSettings,
+  grantedLeases,
+  grantedNamedVersions,
+  grantedVersions,
+} from './granted-paths.ts';
 import { decodeReplica, type Replica } from './replica.ts';
 import { asHolder, type PodWithTokenClaim } from './token-claim.ts';
 import type { Holder } from './verdict.ts';
@@ -65,7 +72,7 @@ const EMPTY_REPORT: ParsedVersionReport = {
   isComplete: true,
 };
 
-/** The RolloutController adds the other fields when it stores the pod. */
+/** `withGrants` adds the other fields. */
 export type DecodedRolloutPod = Omit<
   RolloutPod,
   'grantedVersions' | 'namedVersions' | 'grantedLeases' | 'reportSeenAt'
@@ -101,6 +108,31 @@ export function decodeRolloutPod(
     realSecrets: realSecretsOf(facts, spec),
     hasOnlyRealSecrets,
   };
+}
+
+export function withGrants(
+  pod: DecodedRolloutPod,
+  settings: GrantSettings,
+  reportSeenAt: number,
+): RolloutPod {
+  const {
+    held,
+    owner: { namespace },
+  } = pod;
+  const namedVersions = held?.report && grantedNamedVersions(settings, namespace, held.report);
+  // The pod's facts keep the same object while it starts, so a copy would double the memory.
+  return Object.assign(pod, {
+    grantedVersions: held?.report ? grantedVersions(settings, namespace, held.report) : [],
+    grantedLeases: held ? grantedLeases(settings, namespace, held) : [],
+    reportSeenAt,
+    // Few pods have these, and even an undefined field would cost memory in all the others.
+    ...(namedVersions && { namedVersions }),
+  });
+}
+
+/** Whether a stored replica is a `RolloutPod`. */
+export function asksForRollout(pod: Replica | undefined): pod is RolloutPod {
+  return pod !== undefined && 'versionsAnnotation' in pod;
 }
 
 /**

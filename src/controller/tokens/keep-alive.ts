@@ -113,11 +113,6 @@ export class KeepAlive implements Disposable {
     return this.#tokens.get(uid);
   }
 
-  /** Whether Vault has confirmed that the pod's token no longer exists. */
-  isGone(uid: string): boolean {
-    return this.outlook(uid)?.risk === 'gone';
-  }
-
   [Symbol.dispose](): void {
     this.#term = undefined;
     this.#cancelRound?.();

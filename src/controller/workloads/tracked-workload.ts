@@ -8,9 +8,8 @@ import type { Blocker } from '../../shared/wire/problems/workloads.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import { type GrantSettings, grantedInRecord } from '../pods/granted-paths.ts';
 import type { RolloutPod } from '../pods/rollout-pod.ts';
-import type { BudgetAccount } from './act/budget-account.ts';
 import type { Budget } from './act/limits.ts';
-import { findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
+import { type Deadline, findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
 import { nextRevisions, type WorkloadHistory } from './decide/next-revisions.ts';
 import { isHeldUp } from './decide/ongoing-rollout.ts';
@@ -50,8 +49,8 @@ const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
  */
 const MISSING_WORKLOAD_GRACE_MS = 600_000;
 
-/** Healing deletes a pod within this time, unless a rule keeps it. */
-const HEALING_MS = 15_000;
+/** If its requests keep failing for this long, the leader warns that it can't check a workload's expiring pods. */
+export const UNCHECKED_AFTER_MS = 30_000;
 
 /** An empty map takes 200 bytes, and nearly all workloads have two. */
 const NONE: ReadonlyMap<never, never> = new Map<never, never>();
@@ -64,13 +63,20 @@ type State = Writable<Omit<KnownWorkload, 'blocker'>> & { blocker: Blocker | Mis
 
 /** A workload, such as a Deployment, during one leadership term. `now` is in milliseconds since the Unix epoch. */
 export class TrackedWorkload {
+  /** While its rollout starts, only that changes its pods and its status. */
+  isStarting = false;
   readonly #state: State;
   readonly #history: WorkloadHistory;
   readonly #rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
   /** The pods or the facts have changed since the status was set. */
   #isDirty = false;
-  /** Since when a pod has been in the way of a corrected value. */
-  #correctableSince: number | undefined;
+  /** The warnings of its pods may be out of date. */
+  #owesPodReport = false;
+  /** When `updateDeadlines` last ran. */
+  #deadlinesAt = 0;
+  #isFetching = false;
+  /** When the first of the failed fetches was sent (ms, monotonic). */
+  #failingSince: number | undefined;
 
   constructor(owner: Owner, now: number) {
     const byKind: Blocker = { reason: kindOf(owner).runsToCompletion ? 'job' : 'no-workload' };
@@ -121,12 +127,27 @@ export class TrackedWorkload {
     if (pods.length === before.length && pods.every((pod, index) => pod === before[index])) return;
     if (mayHaveNewTemplate(state, pods)) this.refetch();
     state.pods = pods;
-    this.#isDirty = true;
+    this.resync();
   }
 
   /** @param sentAt on the monotonic clock */
   beginFetch(sentAt: number): void {
     this.#state.fetchedAt = sentAt;
+    this.#isFetching = true;
+  }
+
+  /** @param failedSince when the request was sent, if it has met a temporary error */
+  endFetch(failedSince?: number): void {
+    this.#isFetching = false;
+    this.#failingSince =
+      failedSince === undefined ? undefined : (this.#failingSince ?? failedSince);
+    if (failedSince !== undefined) this.refetch();
+  }
+
+  /** Makes the next tick evaluate the workload, and report on its pods. */
+  resync(): void {
+    this.#owesPodReport = true;
+    this.#isDirty = true;
   }
 
   /** Makes the next tick fetch the workload. */
@@ -149,11 +170,9 @@ export class TrackedWorkload {
   }
 
   /** Brings the budgets up to date with what the leader is stopping in other workloads. */
-  updateBudgets(account: BudgetAccount): void {
+  setBudgets(budgets: readonly Budget[]): void {
     const state = this.#state;
-    const before = state.limits?.budgets;
-    if (before === undefined) return;
-    const budgets = account.balance(before, state.owner);
+    const before = state.limits?.budgets ?? [];
     const isShared = (some: readonly Budget[]) => some.some(({ heldByOthers }) => heldByOthers);
     // The status of these budgets is from the time of the other workload's disruption.
     if (isShared(before) && !isShared(budgets)) this.refetch();
@@ -226,10 +245,40 @@ export class TrackedWorkload {
 
   updateDeadlines(now: number): void {
     const state = this.#state;
-    const isUpToDate = state.fetchedAt !== undefined || !canRollOut(state.owner);
+    const before = state.deadlines;
     state.firstLife = firstToExpire(state, now);
-    state.deadlines = orNone(findDeadlines(state, isUpToDate, now));
-    this.#correctableSince = state.status.correction && (this.#correctableSince ?? now);
+    state.deadlines = orNone(findDeadlines(state, this.isUpToDate(), now));
+    const isReached = (at: number) => this.#deadlinesAt <= at && at <= now;
+    const isNews = ([uid, { rollout, isRevoked, warnAt, endsAt }]: [string, Deadline]) =>
+      before.get(uid)?.rollout !== rollout ||
+      before.get(uid)?.isRevoked !== isRevoked ||
+      [warnAt, endsAt].some(isReached);
+    this.#owesPodReport ||=
+      before.size !== state.deadlines.size || state.deadlines.entries().some(isNews);
+    this.#deadlinesAt = now;
+  }
+
+  /** Returns whether the warnings of its pods may have changed since the last call. */
+  takePodNews(): boolean {
+    const hasNews = this.#owesPodReport;
+    this.#owesPodReport = false;
+    return hasNews;
+  }
+
+  /** Whether the leader's copy of the workload reflects all that it has seen. */
+  isUpToDate(): boolean {
+    const { fetchedAt, owner } = this.#state;
+    return (fetchedAt !== undefined && !this.#isFetching) || !canRollOut(owner);
+  }
+
+  /** @param now on the monotonic clock */
+  isUnreachable(now: number): boolean {
+    return this.#failingSince !== undefined && this.#failingSince + UNCHECKED_AFTER_MS <= now;
+  }
+
+  /** Whether pacing has let its rollout start, and no request about it is still on its way. */
+  isDue(): boolean {
+    return this.#state.status.progress.state === 'due' && !this.isStarting && !this.#isFetching;
   }
 
   /** Whether the leader has heard about the workload from both the API server and Vault. */
@@ -246,9 +295,12 @@ export class TrackedWorkload {
     return this.#state.pods.length > 0 && !mayReturn;
   }
 
-  /** A warning would ask a person to delete a pod that is about to be replaced, and its replacement has the same name. */
-  awaitsHealing(now: number): boolean {
-    return now < (this.#correctableSince ?? -Infinity) + HEALING_MS;
+  /**
+   * A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
+   * @param now on the monotonic clock
+   */
+  mayWarn(now: number, intervalMs: number): boolean {
+    return this.isReportable() && !this.#isFetching && !this.needsFetch(now, intervalMs);
   }
 
   /**
@@ -265,7 +317,10 @@ export class TrackedWorkload {
       mayBeRolling(this.#state) ||
       deadlines.size > 0;
     return (
-      !this.#isDirty && (status.progress.state === 'current' || this.waitsForTurn()) && !hasProblem
+      !this.#isDirty &&
+      !this.#owesPodReport &&
+      (status.progress.state === 'current' || this.waitsForTurn()) &&
+      !hasProblem
     );
   }
 
@@ -280,7 +335,7 @@ export class TrackedWorkload {
    */
   needsFetch(now: number, intervalMs: number): boolean {
     const { owner, pods, status, blocker, revisions, facts, fetchedAt, deadlines } = this.#state;
-    if (!canRollOut(owner)) return false;
+    if (!canRollOut(owner) || this.#isFetching || this.isStarting) return false;
     if (fetchedAt === undefined) return true;
     const isDue = fetchedAt + intervalMs <= now;
     // Only a fetch shows that a workload without pods has been deleted.

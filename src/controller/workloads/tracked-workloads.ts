@@ -60,6 +60,8 @@ export class TrackedWorkloads {
     const podsByWorkload = Map.groupBy(pods, ({ owner }) => this.#getOrAdd(owner, now));
     for (const workload of this.inNamespace(namespace)) {
       const { owner, revisions } = workload.known;
+      // The last checks before a rollout are about the pods that the rules have seen.
+      if (workload.isStarting) continue;
       const own = podsByWorkload.get(workload) ?? [];
       if (own.length === 0 && revisions.length === 0) {
         this.#workloads.delete(ownerKey(owner));

@@ -12,6 +12,26 @@ export function inBackground(task: (signal: AbortSignal) => Promise<unknown>): D
   return { [Symbol.dispose]: () => stop.abort() };
 }
 
+/**
+ * Waits for the task, or for `ms` if it takes longer. Then it goes on like a task of `inBackground`.
+ * @throws the signal's reason
+ */
+export async function waitAtMost(
+  clock: Clock,
+  ms: number,
+  task: Promise<unknown>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { promise: waited, resolve } = Promise.withResolvers<void>();
+  const cancel = clock.callAt(clock.now() + ms, resolve);
+  task.finally(resolve).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
+  await waited;
+  cancel();
+  signal.throwIfAborted();
+}
+
 /** Lets one loop sleep until its next work is due, or until it is woken for new work. */
 export class Sleeper {
   readonly #clock: Clock;

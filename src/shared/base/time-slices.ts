@@ -7,18 +7,19 @@ import { type Clock, pause } from './clock.ts';
 const SLICE_MS = 20;
 
 /**
- * Work that fits into one slice is done before this call returns.
+ * Work that fits into one slice is done before this call returns, unless it returns a promise, which is awaited.
  * @throws the signal's reason, if it aborts between two slices
  */
 export async function forEachInSlices<Item>(
   clock: Clock,
   items: Iterable<Item>,
-  work: (item: Item) => void,
+  work: (item: Item) => unknown,
   signal?: AbortSignal,
 ): Promise<void> {
   let endsAt = clock.now() + SLICE_MS;
   for (const item of items) {
-    work(item);
+    const result = work(item);
+    if (result instanceof Promise) await result;
     if (clock.now() < endsAt) continue;
     await pause(clock, 0, signal);
     endsAt = clock.now() + SLICE_MS;

@@ -23,7 +23,7 @@ function lastMint(): KubeObject {
   return JSON.parse(vaultProxy.callsTo(/\/secret-id$/).at(-1)?.body || '{}');
 }
 
-// Proves: createControllerContext createDelivery startReporting serveStatus PodIndex status.port vault.addr vault.token
+// Proves: createControllerContext createDelivery startReporting serveStatus PodStore status.port vault.addr vault.token
 test('a delivery shows in the log, an Event, the metrics and the status', async () => {
   await using leader = await localLeader(home);
   const { pod, push } = await pushedPod({ name: 'web' });
@@ -172,7 +172,7 @@ test("the controllers' own namespace gets no role", async () => {
   assert.equal(vaultProxy.callsTo(/teams\/role\/billing/).length, 0);
 });
 
-// Proves: kubeletVersions VariablesMonitor
+// Proves: kubeletVersions
 test("a pod with variables is told its kubelet's version, and is reported if it starts on an old one", async () => {
   await using _leader = await localLeader(home);
   const { image, pushes } = exchanging();

@@ -83,7 +83,7 @@ function reporting(report: Partial<VersionReport>, ttlSeconds = 60): PodBuilder 
   return ROLLING.annotated('web').withInitRunning().withInitEnded(0, message);
 }
 
-// Proves: startHealing healing.enabled
+// Proves: createLeader healing.enabled
 test('a missed pod is replaced, but only while Vault works', async () => {
   await using leader = await localLeader(home, { healing: { enabled: true } });
   // The health check still passes, so the idle leader doesn't know of this failure.
@@ -112,7 +112,7 @@ test('a missed pod is not replaced while the watch has missed a change of its wo
   await untilEvent('web', 'VaultPodReplaced');
 });
 
-// Proves: watchInjection
+// Proves: PolicyProbe
 test('a pod with an image that the policy no longer adds is reported and replaced', async () => {
   await using leader = await localLeader(home, { healing: { enabled: true } });
   const { metadata, spec, status } = injectedPod(CANNOT_PULL);
@@ -197,7 +197,7 @@ for (const mount of ['apps', 'teams']) {
   });
 }
 
-// Proves: startRollouts rollouts.enabled rollouts.interval
+// Proves: rollouts.enabled rollouts.interval
 // Proves: rollouts.paths rollouts.paths[0].namespaces rollouts.paths[0].prefixes namespaceRoles.folder
 // Proves: namespaceRoles.grants namespaceRoles.grants[0].namespaces namespaceRoles.grants[0].read
 test("a namespace's own secrets are polled at the interval, and a new version starts a rollout", async () => {
@@ -361,7 +361,6 @@ test('a bare pod whose lease is about to end counts for the critical alert', asy
   assert.equal(await leader.metric('pods_expiring_unreplaced'), 1);
 });
 
-// Proves: monitorFreshness
 test("the leader's polls tell a sidecar whether a restart would get it a token", async () => {
   await using _leader = await localLeader(home);
   let told: unknown;
@@ -382,7 +381,7 @@ test("the leader's polls tell a sidecar whether a restart would get it a token",
   await advanceUntil('it hears of the recovery', () => told === 'true');
 });
 
-// Proves: monitorFreshness registerCheckMetrics
+// Proves: registerCheckMetrics
 test("a writer's warning makes the leader ask it at once, and a changed Secret starts a rollout", async () => {
   await using leader = await localLeader(home, { rollouts: { enabled: true } });
   let [polls, changedAt] = [0, 0];

@@ -256,7 +256,7 @@ test("an alert fires for a running pod unless status shows only a notice, and na
         podsWithProblems: [{ pod, problems: [problem] }],
       };
       const monitor = { findings: () => findings, writers: () => undefined };
-      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
+      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, () => monitor));
       const { expiring, stale } = listRunning(findings, true);
       const [listed] = [...expiring, ...stale];
       assert.ok(listed);
@@ -288,10 +288,10 @@ test('a rollout that status lists as a problem alerts, with the namespace if its
     MESSAGES.flatMap(({ workload }) => workload ?? []).map(async (workload, at) => ({
       cluster: String(at),
       samples: await scraped((metrics) =>
-        registerRolloutMetrics(metrics, {
+        registerRolloutMetrics(metrics, () => ({
           workloads: () => [workload],
           workloadsWithOutage: () => [],
-        }),
+        })),
       ),
       ...(listWorkloads([workload])[0] ?? assert.fail()),
     })),
@@ -331,7 +331,7 @@ test('a writer that status lists as missing is on the dashboard, and alerts', as
     MESSAGES.flatMap(({ writer }) => writer ?? []).map(async (writer, at) => {
       const found = { writers: [writer], skipped: 0, failure: undefined };
       const monitor = { findings: () => NO_FINDINGS, writers: () => found };
-      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
+      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, () => monitor));
       const [listed] = listWriterStatuses(found, () => true, true).deployments;
       assert.equal(listed?.state, 'missing');
       return { cluster: String(at), samples, reason: listed.problems[0]?.reason ?? '' };

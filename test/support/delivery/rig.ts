@@ -65,7 +65,7 @@ interface RigOptions extends Pick<EligibilityOptions, 'namespaceRoles'> {
   readonly ttlMs?: number;
   readonly onCall?: { readonly [Kind in keyof Requests]?: (call: Call<Kind>) => void };
   readonly policy?: ReportDeps['policy'];
-  readonly healingRemedy?: ReportDeps['healingRemedy'];
+  readonly remedies?: ReportDeps['remedies'];
   readonly onReport?: (report: DeliveryReport) => void;
 }
 
@@ -119,14 +119,14 @@ export class Rig {
       this.reported.push(one);
       onReport?.(one);
     };
-    const { policy = { stateFor: async () => 'not-installed' as const }, healingRemedy } = options;
+    const { policy = { stateFor: async () => 'not-installed' as const }, remedies } = options;
     const kubeletVersionOf = async () => undefined;
     const deps = { vault, pusher, kubeletVersionOf, policy, report, random, clock: this.clock };
     const eligibility = { authorization, namespaceRoles, allowLoopback: false };
     this.controller = new DeliveryController({
       ...deps,
       ...eligibility,
-      ...(healingRemedy && { healingRemedy }),
+      ...(remedies && { remedies }),
     });
   }
 

@@ -1,64 +1,31 @@
 import assert from 'node:assert/strict';
-import { problemsWithoutSidecar } from '../../../src/controller/freshness/problems.ts';
-import type { GrantSettings } from '../../../src/controller/pods/granted-paths.ts';
 import { decodeWatchedPod } from '../../../src/controller/pods/watched-pod.ts';
 import { problemsOf } from '../../../src/controller/workloads/report/problems.ts';
-import { startWorkloads, type Workloads } from '../../../src/controller/workloads/workloads.ts';
-import { every } from '../../../src/shared/base/clock.ts';
-import { compileGlob } from '../../../src/shared/base/pattern.ts';
+import { every, pause } from '../../../src/shared/base/clock.ts';
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
 import { type KubeError, refusalError } from '../../../src/shared/kube/api/kube-error.ts';
 import type { PodNotice } from '../../../src/shared/kube/events/events-api.ts';
 import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
-import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import type { RunningProblem } from '../../../src/shared/wire/problems/running-pods.ts';
 import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { asPod } from '../kube/pod-json.ts';
+import { aLeader, grants, newMetrics, settingsWith } from '../leader.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
 import { ModelInstallation } from './model-installation.ts';
-import { CREDS, ModelKv, SPARE_CREDS } from './model-kv.ts';
+import { ModelKv } from './model-kv.ts';
 import { ModelRollout } from './model-rollout.ts';
 import { ModelSecrets } from './model-secrets.ts';
 import { ModelWorkload, type WorkloadSpec } from './model-workload.ts';
 
-const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
 const ANY_POD = { authorization: undefined, allowLoopback: false };
-const ALL = [compileGlob('*')];
 const REFUSAL = `deployments.apps "web" is forbidden: ValidatingAdmissionPolicy 'guard' with binding 'guard' denied request: the controllers of kubernetes-vault may change only the annotation`;
 
 /** The secret that a workload uses by default. */
 export const API = 'apps/shop/api';
-
-/** Each namespace may follow its folder below `secret/apps`, and `secret/shared`. */
-export function grants(vaultNamespace?: string): GrantSettings {
-  const names = { mount: 'pods', policy: 'own-folder', loginMount: 'accounts', audience: 'ours' };
-  const prefixes = ['secret/shared', 'team/secret/shared', CREDS, SPARE_CREDS];
-  const paths = [{ namespaces: ALL, prefixes }];
-  return {
-    vault: { namespace: vaultNamespace, url: new URL('https://vault.test') },
-    namespaceRoles: {
-      ...names,
-      folder: 'secret/apps',
-      namespaces: ALL,
-      grants: [],
-      reversePort: 0,
-      managedBy: 'script',
-    },
-    rollouts: {
-      enabled: true,
-      intervalMs: 60_000,
-      maxChecksPerSecond: 60,
-      maxConcurrent: 5,
-      minLifetimeMs: 59 * 60_000,
-      paths,
-      leaseMounts: [],
-    },
-  };
-}
 
 /** A leader, Vault and a cluster on virtual time. test/real/rollout-guard.test.ts has the real API server. */
 export class RolloutWorld {
@@ -73,6 +40,8 @@ export class RolloutWorld {
   /** The patches that were not dry runs, as `NAMESPACE/NAME`. */
   readonly patches: string[] = [];
   readonly notices: PodNotice[] = [];
+  /** The Events about running pods' secrets, which `notices` leaves out. */
+  readonly podNotices: PodNotice[] = [];
   /** The text in each namespace's ConfigMap of revisions. */
   readonly records = new Map<string, string>();
   /** All requests to the API server, by their names. */
@@ -96,14 +65,14 @@ export class RolloutWorld {
   readonly secrets = new ModelSecrets(this.clock);
   /** Sees each request to the API server first, and may throw. */
   intercept = (_request: KubeRequest): void => {};
+  /** How long the API server takes to answer the request. */
+  latencyMs = (_request: KubeRequest) => 0;
   /** The state of each pod that the controller knows. */
   readonly #sentPods = new Map<string, string>();
-  /** The last result of `problemOf` in this term, by the pod's UID. */
-  readonly #problems = new Map<string, RunningProblem | undefined>();
-  #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
+  #metrics = newMetrics();
   #term = new AbortController();
   #isTermValid = true;
-  #leader: Workloads | undefined;
+  #controller!: ReturnType<typeof aLeader>;
   readonly #random = seededRandom(1);
   readonly heals: boolean;
   readonly #settings = grants();
@@ -120,7 +89,7 @@ export class RolloutWorld {
     });
     every(this.clock, 30_000, () => {
       for (const [writer, changes] of this.secrets.reports())
-        this.#leader?.rollouts?.takeChanges(writer, changes);
+        void this.#controller.leader.memory.realSecrets.take(writer, changes);
     });
     this.newLeader();
   }
@@ -149,12 +118,19 @@ export class RolloutWorld {
   newLeader(): void {
     this.killLeader();
     const { clock, kv, log } = this;
-    const metrics = createMetrics({ version: '', runtime: '' }, USAGE);
+    const metrics = newMetrics();
     const kube = {
-      json: async <T>(request: KubeRequest) => this.#answer(request) as T,
+      json: async <T>(request: KubeRequest) => {
+        const ms = this.latencyMs(request);
+        if (ms > 0) await pause(clock, ms, request.signal);
+        return this.#answer(request) as T;
+      },
       stream: (request: KubeRequest) => this.#listRecords(request),
     };
-    const write = (notice: PodNotice) => void this.notices.push(notice);
+    const write = (notice: PodNotice) =>
+      void (
+        /^VaultSecret(Stale|Current)$/.test(notice.reason) ? this.podNotices : this.notices
+      ).push(notice);
     const policy = {
       stateFor: async () => this.probeError ?? (this.hasPolicy ? 'serves' : 'not-in-effect'),
       injectionFor: async () =>
@@ -165,19 +141,16 @@ export class RolloutWorld {
         return current.address !== leadersAddress && current.address;
       },
     } as const;
-    this.#leader = startWorkloads({
+    this.#controller = aLeader({
       ...{ clock, logger: log.logger, metrics, kube, policy, write, vault: kv.client },
-      settings: {
-        ...this.#settings,
-        healing: { enabled: this.heals },
-        kubernetes: { watch: { kind: 'matching', regex: /./ } },
-      },
+      settings: this.#allSettings(),
       random: this.#random,
       confirmPods: async () => !this.isWatchBehind,
       hasVault: async () => !kv.isDown,
       mayCheck: (path) => this.mayCheck(path),
-      isTokenGone: (uid) => this.lostTokens.has(uid),
-      onObsolete() {},
+      tokens: {
+        outlook: (uid) => (this.lostTokens.has(uid) ? { risk: 'gone', endsAt: 0 } : undefined),
+      },
     });
     this.#metrics = metrics;
     this.newTerm();
@@ -187,9 +160,8 @@ export class RolloutWorld {
   /** The leader's term lapses, and the same process leads again. */
   newTerm(): void {
     this.killLeader();
-    this.#problems.clear();
     this.#term = new AbortController();
-    this.#leader?.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
+    this.#controller.leader.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
   }
 
   killLeader = () => this.#term.abort();
@@ -214,11 +186,11 @@ export class RolloutWorld {
     );
   }
 
-  hasCheckedAll = () => this.#leader?.rollouts?.hasCheckedAll();
+  hasCheckedAll = () => this.#controller.leader.work?.reconciler.hasCheckedAll();
 
-  oldestChecks = () => this.#leader?.rollouts?.oldestChecks();
+  oldestChecks = () => this.#controller.leader.oldestChecks();
 
-  followed = () => this.#leader?.rollouts?.workloads() ?? [];
+  followed = () => this.#controller.leader.work?.reconciler.workloads() ?? [];
 
   /** For each workload: `current`, or its conditions as `STATE REASON`. */
   conditions(): string[] {
@@ -248,37 +220,31 @@ export class RolloutWorld {
     return page.match(/(?<=app_outdated_workloads\{reason=")[^"]*/g) ?? [];
   }
 
-  /** What the leader would report about the pod's secrets now. */
+  /** What the leader reports about the pod's secrets. */
   problemOf(workload: ModelWorkload, pod = workload.pods[0]): RunningProblem | undefined {
-    const { uid, running } = this.#decode(workload, pod ?? assert.fail());
-    assert.ok(typeof running === 'object' && running.kind === 'no-sidecar');
-    const replacement = this.#leader?.replacementOf(uid);
-    if (replacement === 'unknown') return this.#problems.get(uid);
-    const problems = problemsWithoutSidecar(
-      running,
-      { outlook: () => (this.lostTokens.has(uid) ? { risk: 'gone', endsAt: 0 } : undefined) },
-      this.clock.wallClock(),
-      replacement,
-    );
-    return this.#problems.set(uid, problems === 'unknown' ? undefined : problems[0]).get(uid);
+    const { uid } = this.#decode(workload, pod ?? assert.fail());
+    return this.#controller.leader.work?.problems.of(uid)[0];
+  }
+
+  #allSettings() {
+    const features = { rollouts: true, healing: this.heals, keepAlive: this.keepsTokensAlive };
+    return settingsWith(features, this.#settings);
   }
 
   #decode(workload: ModelWorkload, pod: ModelWorkload['pods'][number]) {
     const json = asPod(workload.podJson(pod));
-    return (
-      decodeWatchedPod(json, ANY_POD, true, this.heals, this.keepsTokensAlive) ?? assert.fail()
-    );
+    return decodeWatchedPod(json, ANY_POD, this.#allSettings()) ?? assert.fail();
   }
 
   #take(event: PodEvent): void {
-    this.#leader?.take(event);
+    this.#controller.pods.take(event);
   }
 
   /** Each pod that is starting tells the leader that Vault doesn't know its token's key. */
   #refusePushes(): void {
     for (const workload of this.workloads) {
       for (const pod of workload.pods.filter((one) => workload.hasBrokenInit(one))) {
-        this.#leader?.takeReport({
+        this.#controller.pods.logins.takeReport({
           kind: 'push-failed',
           pod: this.#decode(workload, pod),
           role: { kind: 'named', name: parseRoleName('web') ?? assert.fail() },

@@ -201,7 +201,7 @@ test('a text that is cut does not become another valid value', async () => {
   );
   const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a'.repeat(254) };
   const [facts] = await factsOf([JSON.stringify(complete(pod.build(), owner))]);
-  for (const cut of [facts?.approle, facts?.initPort, facts?.rollout?.owner.name]) {
+  for (const cut of [facts?.approle, facts?.initPort, facts?.replica?.owner.name]) {
     assert.match(cut ?? '', /…$/);
   }
 });

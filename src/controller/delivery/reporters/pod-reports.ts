@@ -18,8 +18,8 @@ export interface ReportDeps {
   readonly report: (report: DeliveryReport) => void;
   readonly clock: Clock;
   readonly policy: PolicyStates;
-  /** If healing is on, this says what it does about a missed or obsolete pod. */
-  readonly healingRemedy?: (uid: string) => Remedy | undefined;
+  /** What healing does about a missed or obsolete pod, by UID. */
+  readonly remedies?: Pick<ReadonlyMap<string, Remedy | undefined>, 'get'>;
 }
 
 /**
@@ -105,7 +105,7 @@ export class PodReports {
       pod.resetWarnings();
       return this.ineligible(pod);
     }
-    const healing = this.#deps.healingRemedy?.(pod.facts.uid);
+    const healing = this.#deps.remedies?.get(pod.facts.uid);
     if (earlier && String(healing) === String(earlier.healing)) return this.repeatIfDue(pod);
     pod.markObsolete({ ...why, healing });
     if (this.#confirmLead()) this.#warn(pod, { ...why, healing, pod: podRef(pod.facts) });
@@ -123,7 +123,7 @@ export class PodReports {
       if (!isMine()) return;
       const isFirst = current === first;
       const healing =
-        found.cause === 'serves' ? this.#deps.healingRemedy?.(pod.facts.uid) : undefined;
+        found.cause === 'serves' ? this.#deps.remedies?.get(pod.facts.uid) : undefined;
       const isNews = found.cause !== current.cause || String(healing) !== String(current.healing);
       if (isFirst || (isNews && found.cause !== 'unknown')) {
         current = { ...found, healing };

@@ -23,23 +23,22 @@ const MAX_SPENT = 1_000;
 
 export class BudgetAccount {
   readonly #clock: Clock;
-  readonly #rolloutsIn: (namespace: string) => readonly Share[];
   /** The shares of the latest requests, each with its end (ms, monotonic). */
   readonly #requests = new Map<Share, number>();
   /** The states of budgets that don't count one of our deletions yet. */
   readonly #spent = new RecentMap<true>(MAX_SPENT);
 
-  /** @param rolloutsIn the rollouts that are under way. The cluster shows those, so a new leader knows them too. */
-  constructor(clock: Clock, rolloutsIn: (namespace: string) => readonly Share[]) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#rolloutsIn = rolloutsIn;
   }
 
-  /** Returns the budgets as they are for this workload now. */
-  balance(budgets: readonly Budget[], owner: Owner): readonly Budget[] {
-    if (budgets.length === 0) return budgets;
+  /**
+   * Returns the budgets as they are for this workload now.
+   * @param rollouts those that are under way in its namespace
+   */
+  balance(budgets: readonly Budget[], owner: Owner, rollouts: readonly Share[]): Budget[] {
     this.#dropSettled();
-    const shares = [...this.#requests.keys(), ...this.#rolloutsIn(owner.namespace)].filter(
+    const shares = [...this.#requests.keys(), ...rollouts].filter(
       (share) => share.owner.namespace === owner.namespace,
     );
     // A rollout replaces the share of the request that has started it.
@@ -55,12 +54,12 @@ export class BudgetAccount {
     }));
   }
 
-  /** Holds the share while the request stops pods. Call this right after the rules have allowed it, with no `await` between. */
-  async holding<Result>(share: Share, request: () => Promise<Result>): Promise<Result> {
+  /** Holds the share while the request stops pods. */
+  async holding(share: Share, request: () => Promise<void>): Promise<void> {
     this.#dropSettled();
     this.#requests.set(share, Infinity);
     try {
-      return await request();
+      await request();
     } finally {
       this.#requests.set(share, this.#clock.now() + SETTLE_MS);
     }

@@ -1,71 +1,50 @@
-import type { Clock } from '../../../shared/base/clock.ts';
-import type { Term } from '../../../shared/base/term.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { formatTime } from '../../../shared/base/duration.ts';
 import { TokenBucket } from '../../../shared/base/token-bucket.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
-import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../../shared/kube/owner.ts';
 import { POLICY_LOADING_MS } from '../../../shared/kube/policy-probe.ts';
 import { findCause } from '../../delivery/missing-container.ts';
-import type { InitImages } from '../../pods/init-images.ts';
-import type { Logins } from '../../pods/logins.ts';
 import type { Replica } from '../../pods/replica.ts';
 import type { Deadline } from '../decide/deadlines.ts';
 import { ESTABLISHED_MS } from '../decide/disruption/availability.ts';
 import {
+  candidateOf,
   expiringCandidate,
   isNear,
-  isReplaceable,
   nextInLine,
   queueOf,
 } from '../decide/disruption/candidates.ts';
-import {
-  type Candidate,
-  type Cause,
-  type Deletion,
-  lacksPods,
-} from '../decide/disruption/disruption.ts';
+import { type Candidate, type Deletion, lacksPods } from '../decide/disruption/disruption.ts';
 import { type Hold, holdForFailure, isExpected } from '../decide/disruption/holds.ts';
 import { isOverdue } from '../decide/disruption/other-pods.ts';
-import { findHold } from '../decide/disruption/rules.ts';
-import type { Correction } from '../decide/workload-status.ts';
-import type { WorkloadFacts } from '../observe/workload-facts.ts';
+import { findHoldInPod } from '../decide/disruption/rules.ts';
+import type { WorkloadsDeps } from '../deps.ts';
+import type { KnownWorkload } from '../known-workload.ts';
+import type { ObsoletePods } from '../observe/obsolete-pods.ts';
+import { isPatchedSince, type WorkloadFacts } from '../observe/workload-facts.ts';
 import { getWorkload } from '../observe/workloads-api.ts';
-import { reportDeletion, reportKeptFailure, reportNoReplacement } from '../report/healing.ts';
-import type { BudgetAccount } from './budget-account.ts';
-import type { ConfirmPods } from './known-pods.ts';
 import {
-  budgetsOf,
-  exceededQuotasOf,
-  isNodeTainted,
-  type Limits,
-  lacksPolicy,
-  otherAddressOf,
-  type Policy,
-} from './limits.ts';
-import { deletePod, isGuarded, type Kube } from './pods-api.ts';
+  adviseOn,
+  countDeletion,
+  reportDeletion,
+  reportKeptFailure,
+  reportNoReplacement,
+} from '../report/healing.ts';
+import type { TrackedWorkload } from '../tracked-workload.ts';
+import type { Limits } from './limits.ts';
+import type { MayStop } from './may-stop.ts';
+import { deletePod } from './pods-api.ts';
 
-export interface HealingDeps extends EventReporterDeps {
-  readonly kube: Kube;
-  readonly policy: Policy;
-  readonly initImages: Pick<InitImages, 'findFailedPod'>;
-  readonly logins: Pick<Logins, 'isRefused'>;
-  readonly account: BudgetAccount;
-  readonly clock: Clock;
-  readonly confirmPods: ConfirmPods;
-  readonly hasVault: () => Promise<boolean>;
-  readonly checkNamedVersions: (
-    uid: string,
-    signal: AbortSignal,
-  ) => Promise<Limits['namedVersions']>;
-  /** The pods that are stuck with an image or address that new pods no longer get, by UID. */
-  readonly obsoletePods: () => ReadonlyMap<string, unknown>;
-  /** The pods whose lease or certificate is due for rotation, by UID. */
-  readonly deadlines: () => ReadonlyMap<string, Deadline>;
-  /** The pods that have to be deleted to get a corrected value, by UID. */
-  readonly corrections: () => ReadonlyMap<string, Correction>;
-  /** Is called if either of those comes from an old copy of the workload. */
-  readonly onOutdated: (workload: Owner) => void;
-  readonly onReplace: (cause: Cause) => void;
+export interface HealingDeps extends WorkloadsDeps {
+  readonly obsoletePods: ObsoletePods;
+}
+
+interface Turn {
+  /** Undefined unless its pods ask for rollouts. */
+  readonly workload: TrackedWorkload | undefined;
+  readonly mayStop: MayStop;
+  readonly signal: AbortSignal;
 }
 
 /** Why a queue of pods waits. */
@@ -78,8 +57,6 @@ interface Wait {
 }
 
 const RETRY_MS = 10_000;
-/** Rollouts fetch an outdated workload again within this time. */
-const REFETCH_MS = 2_000;
 /** While a pod only waits for its time, this is how often the leader looks for anything else in its way. */
 const RECHECK_MS = 60_000;
 /** For what is likely to last, such as a node's taint. */
@@ -90,10 +67,10 @@ const EARLY_DELETIONS = 20;
 
 /** The healing of one workload, one pod at a time. */
 export class Healing {
+  readonly owner: Owner;
   facts: WorkloadFacts | undefined;
   #last: Deletion | undefined;
   readonly #deps: HealingDeps;
-  readonly #pods: ReadonlyMap<string, Replica>;
   /** By `queueOf`. */
   #waits = new Map<string, Wait>();
   /** The pods that are passed over because of their node's taints, and until when (ms, monotonic). */
@@ -105,10 +82,15 @@ export class Healing {
   #overdue: Deletion | undefined;
   /** A replacement lacked our init container. */
   #isMissedAgain = false;
+  #hasWork = true;
 
-  constructor(deps: HealingDeps, pods: ReadonlyMap<string, Replica>) {
+  constructor(deps: HealingDeps, owner: Owner) {
     this.#deps = deps;
-    this.#pods = pods;
+    this.owner = owner;
+  }
+
+  noteWork(): void {
+    this.#hasWork = true;
   }
 
   noteNew({ uid, missed }: Replica): void {
@@ -120,12 +102,31 @@ export class Healing {
   noteGone(uid: string): void {
     if (this.#last?.uid === uid) this.#last.goneAt = this.#deps.clock.wallClock();
     this.#onTaintedNodes.delete(uid);
-    this.#isMissedAgain &&= this.#pods.size === 0 || this.#all().some(({ missed }) => missed);
+    this.#isMissedAgain &&= this.#all().length === 0 || this.#all().some(({ missed }) => missed);
   }
 
   holdOf(candidate: Candidate): Hold | undefined {
     if (this.#onTaintedNodes.has(candidate.pod.uid)) return { reason: 'tainted-node' };
     return this.#waits.get(queueOf(candidate))?.hold;
+  }
+
+  /** Why a pod whose lease or certificate is running out is not deleted now. */
+  holdOfExpiring(pod: Replica, deadline: Deadline): Hold {
+    const candidate = expiringCandidate(pod, deadline);
+    const hold = isNear(deadline, this.#deps.clock.wallClock())
+      ? (this.holdOf(candidate) ?? this.holdOf({ cause: 'correction', pod }))
+      : ({ reason: 'later', detail: formatTime(deadline.replaceAt) } as const);
+    return findHoldInPod(candidate) ?? hold ?? { reason: 'in-progress' };
+  }
+
+  /** Then the workload's warning would ask a person to delete a pod whose replacement has the same name. */
+  isCorrecting(workload: KnownWorkload): boolean {
+    const pod = workload.pods.find(({ uid }) => uid === workload.status.correction?.uid);
+    const candidate = pod && candidateOf(pod, workload, false, this.#deps.clock.wallClock());
+    // A crashing pod is ready for a moment after each start.
+    if (candidate === undefined) return pod?.isReady === true;
+    const hold = findHoldInPod(candidate) ?? this.holdOf(candidate);
+    return hold === undefined || (isExpected(hold) && !isAboutTime(hold));
   }
 
   /** A StatefulSet has no pod for a moment. If we forgot the deletion then, we would not notice a second miss. */
@@ -135,61 +136,70 @@ export class Healing {
   }
 
   isOver(): boolean {
-    const { deadlines, corrections, obsoletePods } = this.#deps;
-    const plans = [deadlines(), corrections(), obsoletePods()];
-    const hasWork = this.#all().some(
-      (pod) => isReplaceable(pod) || plans.some((one) => one.has(pod.uid)),
-    );
     const isRecent = this.#deps.clock.wallClock() - (this.#last?.at ?? 0) < MIN_AGE_MS;
-    return !hasWork && !isRecent && !this.awaitsReplacement();
+    return !this.#hasWork && !isRecent && !this.awaitsReplacement();
   }
 
-  /** Deletes the next pod, or notes why not. */
-  async step(term: Term, signal: AbortSignal): Promise<void> {
+  /** Deletes the next pod, or notes why not. Returns whether the reason for keeping any pod has changed. */
+  async step(turn: Turn): Promise<boolean> {
+    const { pods, obsoletePods } = this.#deps;
+    const before = this.#holds();
+    await this.#reportIfOverdue(turn.signal);
+    this.#waits = await this.#tryEach(await this.#candidates(turn), turn);
+    if (isDeepStrictEqual(before, this.#holds())) return false;
+    for (const pod of this.#all())
+      if (pod.missed || obsoletePods.found().has(pod.uid)) adviseOn(pods, pod, this);
+    return true;
+  }
+
+  #holds(): unknown[] {
+    const holds = Array.from(this.#waits, ([queue, { hold }]) => [queue, hold]);
+    return [holds, this.#onTaintedNodes.size, this.facts?.canSurge];
+  }
+
+  async #tryEach(candidates: readonly Candidate[], turn: Turn): Promise<Map<string, Wait>> {
     const { clock } = this.#deps;
-    await this.#reportIfOverdue(signal);
     const waits = new Map<string, Wait>();
-    for (const candidate of await this.#candidates(signal)) {
+    for (const candidate of candidates) {
       const queue = queueOf(candidate);
       const earlier = this.#waits.get(queue);
-      if (earlier && this.#stillWaits(candidate, earlier)) {
+      if (earlier && this.#stillWaits(candidate, earlier, turn)) {
         waits.set(queue, earlier);
         continue;
       }
       // A missed pod becomes a candidate only once the admission policy would serve its replacement.
       const limits = candidate.cause === 'missed' ? { lacksPolicy: false } : {};
-      const hold = await this.#attempt(candidate, limits, term, signal);
+      const hold = await this.#attempt(candidate, limits, turn);
       if (hold === undefined) break;
-      if (
-        candidate.cause === 'correction' &&
-        !isExpected(hold) &&
-        hold.reason !== earlier?.hold.reason
-      )
+      const isNewObstacle = !isExpected(hold) && hold.reason !== earlier?.hold.reason;
+      if (candidate.cause === 'correction' && isNewObstacle)
         reportKeptFailure(this.#deps, candidate.pod, hold);
       waits.set(queue, { hold, limits, retryAt: clock.now() + retryDelay(hold) });
     }
-    this.#waits = waits;
+    return waits;
   }
 
-  #stillWaits(candidate: Candidate, { hold, limits, retryAt }: Wait): boolean {
-    const hasEnded = isAboutTime(hold) && this.#findHold(candidate, limits)?.reason !== hold.reason;
+  #stillWaits(candidate: Candidate, { hold, limits, retryAt }: Wait, turn: Turn): boolean {
+    const hasEnded =
+      isAboutTime(hold) && this.#findHold(candidate, limits, turn)?.reason !== hold.reason;
     return !hasEnded && this.#deps.clock.now() < retryAt;
   }
 
-  async #candidates(signal: AbortSignal): Promise<Candidate[]> {
-    const { clock, deadlines, corrections, obsoletePods } = this.#deps;
-    const pods = this.#all().filter(
-      ({ uid }) => (this.#onTaintedNodes.get(uid) ?? 0) <= clock.now(),
+  async #candidates({ workload, signal }: Turn): Promise<Candidate[]> {
+    const { clock, obsoletePods } = this.#deps;
+    const now = clock.wallClock();
+    const plans = workload?.isUpToDate() ? workload.known : undefined;
+    const all = this.#all().flatMap(
+      (pod) => candidateOf(pod, plans, obsoletePods.found().has(pod.uid), now) ?? [],
     );
-    const all = pods.flatMap((pod): Candidate | [] => {
-      const [deadline, plan] = [deadlines().get(pod.uid), corrections().get(pod.uid)];
-      if (isReplaceable(pod)) return { cause: 'missed', pod };
-      if (obsoletePods().has(pod.uid)) return { cause: 'obsolete', pod };
-      if (plan && !pod.isReady && !deadline?.isRevoked) return { cause: 'correction', pod, plan };
-      const isDue = deadline?.rollout === 'none' && isNear(deadline, clock.wallClock());
-      return isDue ? expiringCandidate(pod, deadline) : [];
-    });
-    const next = nextInLine(all, clock.wallClock());
+    const { deadlines, status } = workload?.known ?? {};
+    this.#hasWork = all.length > 0 || Boolean(deadlines?.size || status?.correction);
+    const isPassedOver = ({ pod }: Candidate) =>
+      clock.now() < (this.#onTaintedNodes.get(pod.uid) ?? 0);
+    const next = nextInLine(
+      all.filter((one) => !isPassedOver(one)),
+      now,
+    );
     return (await this.#wouldBeServed(next, signal)) ? next : next.filter(({ pod }) => !pod.missed);
   }
 
@@ -203,12 +213,17 @@ export class Healing {
       signal.throwIfAborted();
       if (cause === 'serves') continue;
       // This explains a missed replacement, so the workload gets another try when the policy is back.
-      if (cause !== 'unknown')
-        [this.#last, this.#servedSince, this.#isMissedAgain] = [undefined, undefined, false];
+      if (cause !== 'unknown') this.#forgetLastAttempt();
       return false;
     }
     this.#servedSince = missed.length > 0 ? (this.#servedSince ?? clock.now()) : undefined;
     return (this.#servedSince ?? Infinity) + POLICY_LOADING_MS <= clock.now();
+  }
+
+  #forgetLastAttempt(): void {
+    this.#last = undefined;
+    this.#servedSince = undefined;
+    this.#isMissedAgain = false;
   }
 
   /** The deleted pod may have been the workload's only one, and then no pod is left to carry a warning. */
@@ -224,21 +239,24 @@ export class Healing {
   }
 
   /**
-   * Deletes the pod, or returns why it has to wait. Returns undefined if the next round should choose a pod again: this one
+   * Deletes the pod, or returns why it has to wait. Returns undefined if the next turn should choose a pod again: this one
    * is deleted, passed over, or has changed.
    */
   async #attempt(
     candidate: Candidate,
     limits: Partial<Limits>,
-    term: Term,
-    signal: AbortSignal,
+    turn: Turn,
   ): Promise<Hold | undefined> {
+    // Times have whole seconds, so a replacement from the second of the patch would look as if it had missed the correction.
+    const tracked = candidate.cause === 'correction' && turn.workload?.known.facts;
+    if (tracked && isPatchedSince(tracked, this.#deps.clock.wallClock()))
+      return { reason: 'in-progress' };
     // The usual wait for a replacement costs no request.
-    if (this.#findHold(candidate, limits)?.reason === 'in-progress')
+    if (this.#findHold(candidate, limits, turn)?.reason === 'in-progress')
       return { reason: 'in-progress' };
     try {
-      this.facts = await getWorkload(this.#deps.kube, workloadOf(candidate), signal);
-      return await this.#replace(candidate, limits, term, signal).catch(ignoreChange);
+      this.facts = await getWorkload(this.#deps.kube, workloadOf(candidate), turn.signal);
+      return await this.#replace(candidate, limits, turn).catch(ignoreChange);
     } catch (error) {
       const failure = asKubeError(error);
       return failure.kind === 'notFound' ? { reason: 'not-recreated' } : holdForFailure(failure);
@@ -249,63 +267,43 @@ export class Healing {
   async #replace(
     candidate: Candidate,
     limits: Partial<Limits>,
-    term: Term,
-    signal: AbortSignal,
+    turn: Turn,
   ): Promise<Hold | undefined> {
-    const { clock, account, onOutdated } = this.#deps;
+    const { clock, pods } = this.#deps;
+    const { workload, mayStop, signal } = turn;
     const { pod } = candidate;
     // All rules run again after each answer, because the pods can change in the meantime.
-    let hold = this.#findHold(candidate, limits);
-    for (; hold?.missing; hold = this.#findHold(candidate, limits))
-      Object.assign(limits, { [hold.missing]: await this.#read(hold.missing, pod, signal) });
-    if (hold?.reason === 'changed') onOutdated(pod.owner);
+    let hold = this.#findHold(candidate, limits, turn);
+    for (; hold?.missing; hold = this.#findHold(candidate, limits, turn)) {
+      const subject = { pod, pods: this.#all(), facts: this.facts };
+      Object.assign(limits, { [hold.missing]: await mayStop.read(hold.missing, subject, signal) });
+    }
+    if (hold?.reason === 'changed') workload?.refetch();
     if (hold?.reason === 'tainted-node') {
       this.#onTaintedNodes.set(pod.uid, clock.now() + SLOW_RETRY_MS);
       return undefined;
     }
-    if (this.#pods.get(pod.uid) !== pod) return undefined;
-    if (hold || !term.isValid(clock.now())) return hold;
+    if (pods.get(pod.uid)?.replica !== pod) return undefined;
+    if (hold) return hold;
     const share = { owner: pod.owner, labels: pod.labels, pods: pod.isReady ? 1 : 0 };
-    await account.holding(share, () => this.#delete(candidate, signal));
-    account.noteDeletion(limits.budgets ?? []);
+    await mayStop.stop(share, () => this.#delete(candidate, signal), limits.budgets);
     return undefined;
   }
 
-  #findHold(candidate: Candidate, limits: Partial<Limits>): Hold | undefined {
-    const { clock, account } = this.#deps;
-    const budgets = limits.budgets && account.balance(limits.budgets, candidate.pod.owner);
+  #findHold(candidate: Candidate, limits: Partial<Limits>, { mayStop }: Turn): Hold | undefined {
+    const { clock } = this.#deps;
     const hasNoTurn = this.#earlyDeletions.allowsAt(clock.now()) > clock.now();
     const isThrottled = hasNoTurn && this.#isEarly(candidate);
-    return findHold({
+    return mayStop.findHold({
       ...candidate,
       method: 'deletion',
       targets: [candidate.pod],
       pods: this.#all(),
       facts: this.facts,
-      limits: budgets ? { ...limits, budgets } : limits,
+      limits,
       history: { last: this.#last, isMissedAgain: this.#isMissedAgain, isThrottled },
       now: clock.wallClock(),
     });
-  }
-
-  /** @throws KubeError; the signal's reason */
-  #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
-    const { kube, policy, initImages, logins, hasVault, checkNamedVersions } = this.#deps;
-    const known = { namespace: pod.owner.namespace, selector: this.facts?.selector ?? '' };
-    const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
-      hasVault,
-      namedVersions: () => checkNamedVersions(pod.uid, signal),
-      lacksPolicy: () => lacksPolicy(policy, pod, this.facts),
-      otherAddress: () => otherAddressOf(policy, pod, this.facts),
-      podWithBadInitImage: async () => initImages.findFailedPod(pod, this.facts),
-      isLoginRefused: async () => logins.isRefused(pod),
-      isNodeTainted: () => isNodeTainted(kube, pod),
-      exceededQuotas: () => exceededQuotasOf(kube, pod, signal),
-      budgets: () => budgetsOf(kube, pod, signal),
-      isGuarded: () => isGuarded(kube, { namespace: pod.owner.namespace, name: pod.name }, signal),
-      arePodsConfirmed: () => this.#deps.confirmPods({ ...known, pods: this.#all() }, signal),
-    };
-    return readers[limit]();
   }
 
   #isEarly({ cause, pod }: Candidate): boolean {
@@ -314,8 +312,8 @@ export class Healing {
 
   /** @throws KubeError; the signal's reason */
   async #delete(candidate: Candidate, signal: AbortSignal): Promise<void> {
-    const { kube, clock, onReplace } = this.#deps;
-    const { cause, pod } = candidate;
+    const { kube, clock } = this.#deps;
+    const { pod } = candidate;
     const [before, facts] = [this.#last, this.facts];
     // This comes first, because the watch can report the replacement before the answer arrives, or the answer can be lost.
     this.#last = {
@@ -332,12 +330,12 @@ export class Healing {
       throw error;
     }
     if (this.#isEarly(candidate)) this.#earlyDeletions.take(clock.now());
-    onReplace(cause);
+    countDeletion(this.#deps.metrics, candidate.cause);
     if (facts) reportDeletion(this.#deps, candidate, { ...workloadOf(candidate), uid: facts.uid });
   }
 
   #all(): Replica[] {
-    return [...this.#pods.values()];
+    return this.#deps.pods.replicasOf(this.owner);
   }
 }
 
@@ -350,8 +348,7 @@ function isAboutTime({ reason }: Hold): boolean {
 }
 
 function retryDelay(hold: Hold): number {
-  if (hold.reason === 'in-progress') return 0;
-  if (hold.reason === 'changed') return REFETCH_MS;
+  if (hold.reason === 'in-progress' || hold.reason === 'changed') return 0;
   return isAboutTime(hold) ? RECHECK_MS : RETRY_MS;
 }
 

@@ -1,7 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Clock } from '../../../shared/base/clock.ts';
-import type { Logger } from '../../../shared/base/logger.ts';
-import type { Term } from '../../../shared/base/term.ts';
+import { waitAtMost } from '../../../shared/base/background.ts';
 import { forEachInSlices } from '../../../shared/base/time-slices.ts';
 import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
 import {
@@ -11,23 +9,19 @@ import {
   RECORD_CONFIG_MAP,
   type RevisionRecord,
 } from '../../../shared/wire/revision-record.ts';
+import type { TermDeps } from '../deps.ts';
 import { explainRefusedRecord } from '../report/refusals.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import type { TrackedWorkloads } from '../tracked-workloads.ts';
-import { listRecords, type RecordsDeps, writeRecord } from './records-api.ts';
-
-export interface RecorderDeps extends RecordsDeps {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** The setting `rollouts.interval`. */
-  readonly intervalMs: number;
-}
+import { listRecords, writeRecord } from './records-api.ts';
 
 /** A record is renewed when half of this time is left. */
 const RECORD_LIFE_MS = 24 * 3_600_000;
 /** The records are listed again this often, to notice one that someone has edited or deleted. See also `#isListDue`. */
 const LIST_EVERY_MS = 300_000;
 const MAX_WRITES_PER_TICK = 5;
+/** A slower write goes on by itself, and holds up only its own namespace. */
+const USUAL_WRITE_MS = 1_000;
 const RETRY_MS = 5_000;
 
 /**
@@ -35,14 +29,15 @@ const RETRY_MS = 5_000;
  * ConfigMaps. After that, its own memory counts, and it overwrites them.
  */
 export class Recorder {
-  readonly #deps: RecorderDeps;
+  readonly #deps: TermDeps;
   /** What each namespace's ConfigMap holds, if it holds any revision. */
   #stored = new Map<string, { readonly digest: string; readonly expiresAt: number }>();
   /** The namespaces whose record may be out of date, and when to write it (ms, monotonic). */
   readonly #pending = new Map<string, number>();
+  readonly #writing = new Set<string>();
   #listedAt = -Infinity;
 
-  constructor(deps: RecorderDeps) {
+  constructor(deps: TermDeps) {
     this.#deps = deps;
   }
 
@@ -52,11 +47,15 @@ export class Recorder {
    * @throws the abort reason if the signal is aborted
    */
   async load(signal: AbortSignal): Promise<ReadonlyMap<string, RevisionRecord> | undefined> {
-    const { clock, logger } = this.#deps;
+    const { kube, clock, logger, settings } = this.#deps;
     this.#listedAt = clock.now();
     let records = new Map<string, RevisionRecord>();
     try {
-      records = await listRecords(this.#deps, clock.wallClock(), signal);
+      records = await listRecords(
+        { kube, watch: settings.kubernetes.watch },
+        clock.wallClock(),
+        signal,
+      );
     } catch (error) {
       const { retryable, detail } = asKubeError(error);
       // The pod watch already reports outages of the API server.
@@ -83,23 +82,30 @@ export class Recorder {
    * Call this once a second. It writes the records that are out of date, up to the rate limit.
    * @throws the abort reason if the signal is aborted
    */
-  async save(tracked: TrackedWorkloads, term: Term, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#deps;
+  async save(tracked: TrackedWorkloads, signal: AbortSignal): Promise<void> {
+    const { clock, term } = this.#deps;
     const now = clock.now();
     if (this.#isListDue(tracked, now)) await this.#compareWithCluster(tracked, signal);
     const outdated = new Map<string, string[]>();
     const compare = ([namespace, writeAt]: [string, number]) => {
-      if (writeAt > now || outdated.size === MAX_WRITES_PER_TICK) return;
+      if (writeAt > now || this.isWriting(namespace) || outdated.size === MAX_WRITES_PER_TICK)
+        return;
       const lines = fittingLines(tracked.inNamespace(namespace));
       if (this.#isStored(namespace, lines)) this.#pending.delete(namespace);
       else outdated.set(namespace, lines);
     };
     await forEachInSlices(clock, this.#pending, compare, signal);
     if (!term.isValid(clock.now())) return;
-    const writes = Array.from(outdated, ([namespace, lines]) =>
-      this.#write(namespace, lines, tracked.inNamespace(namespace), signal),
-    );
-    await Promise.all(writes);
+    const writes = Array.from(outdated, async ([namespace, lines]) => {
+      this.#writing.add(namespace);
+      await this.#write(namespace, lines, tracked.inNamespace(namespace), signal);
+      this.#writing.delete(namespace);
+    });
+    await waitAtMost(clock, USUAL_WRITE_MS, Promise.all(writes), signal);
+  }
+
+  isWriting(namespace: string): boolean {
+    return this.#writing.has(namespace);
   }
 
   /** While pods lack the latest versions, only the record keeps those from new pods, so it is checked each interval. */
@@ -108,7 +114,7 @@ export class Recorder {
     if (ageMs >= LIST_EVERY_MS) return true;
     const needsRecord = ({ known: { status, revisions } }: TrackedWorkload) =>
       revisions.length > 1 && (status.changes.length > 0 || status.progress.state === 'stuck');
-    return ageMs >= this.#deps.intervalMs && tracked.all().some(needsRecord);
+    return ageMs >= this.#deps.settings.rollouts.intervalMs && tracked.all().some(needsRecord);
   }
 
   async #compareWithCluster(tracked: TrackedWorkloads, signal: AbortSignal): Promise<void> {
@@ -140,7 +146,7 @@ export class Recorder {
     workloads: readonly TrackedWorkload[],
     signal: AbortSignal,
   ): Promise<void> {
-    const { kube, clock, intervalMs } = this.#deps;
+    const { kube, clock, settings } = this.#deps;
     const expiresAt = clock.wallClock() + RECORD_LIFE_MS;
     this.#pending.delete(namespace);
     try {
@@ -152,7 +158,10 @@ export class Recorder {
       if (error.kind === 'notFound' || error.reason === 'namespace-terminating') return;
       const isTemporary =
         error.kind === 'unreachable' || error.kind === 'throttled' || error.kind === 'conflict';
-      this.#pending.set(namespace, clock.now() + (isTemporary ? RETRY_MS : intervalMs));
+      this.#pending.set(
+        namespace,
+        clock.now() + (isTemporary ? RETRY_MS : settings.rollouts.intervalMs),
+      );
       if (isTemporary) return;
       const refusal = explainRefusedRecord(error);
       for (const workload of workloads.filter(({ known }) => known.revisions.length > 0))

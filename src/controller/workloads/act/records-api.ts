@@ -19,7 +19,7 @@ import {
 import { FIELD_MANAGER } from '../observe/workload-facts.ts';
 import { DRY_RUN, type Kube } from '../observe/workloads-api.ts';
 
-export interface RecordsDeps {
+interface RecordsDeps {
   readonly kube: Pick<KubeClient, 'json' | 'stream'>;
   /** The setting `kubernetes.watchNamespace`. */
   readonly watch: WatchedNamespaces;

@@ -1,37 +1,29 @@
-import type { Term } from '../../../shared/base/term.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
-import {
-  isVaultError,
-  type VaultError,
-  vaultFailure,
-} from '../../../shared/vault/client/vault-error.ts';
+import { type VaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../../shared/vault/token.ts';
 import type { RolloutPod } from '../../pods/rollout-pod.ts';
 import { shareOf } from '../decide/budget-share.ts';
-import type { Progress } from '../decide/workload-status.ts';
+import type { Progress, WorkloadStatus } from '../decide/workload-status.ts';
+import type { TermDeps } from '../deps.ts';
+import type { Evaluator } from '../evaluator.ts';
 import type { KnownWorkload } from '../known-workload.ts';
 import type { Fetcher } from '../observe/fetcher.ts';
+import type { Observer } from '../observe/observer.ts';
 import { namedPathsOf } from '../observe/vault-view.ts';
-import type { PollerDeps, VersionPoller } from '../observe/version-poller.ts';
-import { isGuarded, type Kube, patchVersionsAnnotation } from '../observe/workloads-api.ts';
+import type { WorkloadFacts } from '../observe/workload-facts.ts';
+import { isGuarded, patchVersionsAnnotation } from '../observe/workloads-api.ts';
+import type { EventReporter } from '../report/event-reporter.ts';
 import { explainRefusedPatch } from '../report/refusals.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
-import { type Change, formatVersionsAnnotation, isRotation } from '../versions-annotation.ts';
-import type { BudgetAccount } from './budget-account.ts';
-import type { ConfirmPods } from './known-pods.ts';
-import { otherAddressOf, type Policy } from './limits.ts';
+import { formatVersionsAnnotation, isRotation } from '../versions-annotation.ts';
+import type { MayStop } from './may-stop.ts';
 
-interface StarterDeps extends Pick<PollerDeps, 'vault' | 'clock' | 'intervalMs'> {
-  readonly kube: Kube;
-  readonly policy: Policy;
-  readonly confirmPods: ConfirmPods;
-  readonly account: BudgetAccount;
-  readonly term: Term;
-  readonly poller: VersionPoller;
+interface StarterDeps extends TermDeps {
+  readonly observer: Observer;
   readonly fetcher: Fetcher;
-  /** Brings the workload's status up to date. */
-  readonly evaluate: (workload: TrackedWorkload) => void;
-  readonly onStarted: (workload: KnownWorkload, changes: readonly Change[]) => void;
+  readonly evaluator: Evaluator;
+  readonly mayStop: MayStop;
+  readonly events: EventReporter;
 }
 
 /**
@@ -45,45 +37,60 @@ const RETRY_MS = 5_000;
 /** Starts the rollouts whose turn has come, after a last look at Vault, the workload, its pods and the admission policies. */
 export class Starter {
   readonly #deps: StarterDeps;
+  /** The rollouts that start together share their requests to Vault. */
+  readonly #rechecks = new Map<string, ReturnType<Observer['poller']['recheck']>>();
+  #tokenLookup: Promise<VaultError | undefined> | undefined;
 
   constructor(deps: StarterDeps) {
     this.#deps = deps;
   }
 
+  async start(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
+    workload.isStarting = true;
+    const error = await this.#checkVault(workload.known, signal);
+    if (error === undefined) await this.#start(workload, signal);
+    else this.#awaitVault(workload, error);
+    workload.isStarting = false;
+  }
+
   /**
    * New pods read the latest versions, and need Vault to start. So the leader first makes sure that Vault answers, that
-   * the versions which have earned these turns are still the latest, and that those which paths name still exist.
+   * the versions which have earned this turn are still the latest, and that those which paths name still exist.
    */
-  async startAll(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
-    if (due.length === 0) return;
-    const pathsOf = ({ known: { status, pods } }: TrackedWorkload) => [
-      ...status.changes.flatMap(({ metadataPath }) => metadataPath ?? []),
-      ...namedPathsOf(pods),
-    ];
-    const paths = [...new Set(due.flatMap(pathsOf))];
-    const rechecks = await Promise.all(
-      paths.map((path) => this.#deps.poller.recheck(path, signal)),
-    );
+  async #checkVault(
+    { status, pods }: KnownWorkload,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const changed = status.changes.flatMap(({ metadataPath }) => metadataPath ?? []);
+    const paths = [...changed, ...namedPathsOf(pods)];
+    const rechecks = await Promise.all(paths.map((path) => this.#recheck(path, signal)));
     const failure = rechecks.includes('read') ? undefined : await this.#lookUpToken(signal);
-    const unread = paths.filter((_, index) => rechecks[index] === 'failed');
-    const start = async (workload: TrackedWorkload) => {
-      const path = pathsOf(workload).find((one) => unread.includes(one));
-      const isOutage =
-        failure?.retryable || (failure?.kind === 'denied' && workload.known.pods.some(needsPush));
-      const error = isOutage ? failure.detail : path && `no current answer for ${path}`;
-      if (error === undefined) await this.#start(workload, signal);
-      else this.#awaitVault(workload, error);
-    };
-    await Promise.all(due.map(start));
+    if (failure?.retryable || (failure?.kind === 'denied' && pods.some(needsPush)))
+      return failure.detail;
+    const unread = paths[rechecks.indexOf('failed')];
+    return unread && `no current answer for ${unread}`;
+  }
+
+  #recheck(path: string, signal: AbortSignal): Promise<'skipped' | 'read' | 'failed'> {
+    const { poller } = this.#deps.observer;
+    return this.#rechecks.getOrInsertComputed(path, () =>
+      poller.recheck(path, signal).finally(() => this.#rechecks.delete(path)),
+    );
   }
 
   async #lookUpToken(signal: AbortSignal): Promise<VaultError | undefined> {
-    const answer = await lookupSelf(this.#deps.vault, undefined, { signal }).catch(vaultFailure);
-    return isVaultError(answer) ? answer : undefined;
+    this.#tokenLookup ??= lookupSelf(this.#deps.vault, undefined, { signal }).then(
+      () => undefined,
+      vaultFailure,
+    );
+    const failure = await this.#tokenLookup;
+    this.#tokenLookup = undefined;
+    return failure;
   }
 
   async #start(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
-    const { kube, clock, intervalMs, term, fetcher, account, onStarted } = this.#deps;
+    const { kube, settings, fetcher, evaluator } = this.#deps;
+    const { intervalMs } = settings.rollouts;
     const { known } = workload;
     const { owner, status: paced } = known;
 
@@ -91,12 +98,13 @@ export class Starter {
     if (!(await fetcher.fetch(workload, signal)) || known.facts === undefined) return;
     const unread = await this.#recheckLeases(known, signal);
     if (unread !== undefined) return this.#awaitVault(workload, `no current answer for ${unread}`);
-    this.#deps.evaluate(workload);
-    const { progress, changes, isReady } = known.status;
+    evaluator.update(workload);
+    const { status } = known;
+    const { progress, changes } = status;
     if (progress.state !== 'due') return;
     // A newer change needs a turn of its own.
     if (!changes.every(({ id }) => paced.changes.some((one) => one.id === id))) return;
-    const otherAddress = await this.#findOtherAddress(known);
+    const otherAddress = await this.#findOtherAddress(known, signal);
     if (otherAddress) return this.#backOff(workload, otherAddress, intervalMs);
 
     try {
@@ -106,13 +114,8 @@ export class Starter {
       }
       if (await this.#wouldStopUnconfirmedPod(known, signal))
         return this.#backOff(workload, { state: 'waiting', reason: 'stale-watch' }, RETRY_MS);
-      if (!(term.isValid(clock.now()) && this.#isBudgetStillFree(workload))) return;
-      const versionsAnnotation = formatVersionsAnnotation(changes, isReady);
-      const desired = { resourceVersion: known.facts.resourceVersion, versionsAnnotation };
-      const patched = await account.holding(shareOf(known), () =>
-        patchVersionsAnnotation(kube, owner, desired, signal),
-      );
-      workload.setPatched(patched, changes, clock.wallClock());
+      if (this.#isBudgetStillFree(workload))
+        await this.#patch(workload, status, known.facts, signal);
     } catch (error) {
       const failure = asKubeError(error);
       const { kind, reason } = failure;
@@ -121,9 +124,30 @@ export class Starter {
       const refusal = explainRefusedPatch(failure, owner);
       return this.#backOff(workload, { state: 'outdated', reason: 'refused', refusal }, intervalMs);
     }
+  }
 
+  /** @throws KubeError; the signal's reason */
+  async #patch(
+    workload: TrackedWorkload,
+    { changes, isReady }: WorkloadStatus,
+    { resourceVersion }: WorkloadFacts,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { kube, clock, metrics, mayStop, evaluator, events } = this.#deps;
+    const { known } = workload;
+    const desired = {
+      resourceVersion,
+      versionsAnnotation: formatVersionsAnnotation(changes, isReady),
+    };
+    const patch = async () => {
+      const patched = await patchVersionsAnnotation(kube, known.owner, desired, signal);
+      workload.setPatched(patched, changes, clock.wallClock());
+    };
+    if (!(await mayStop.stop(shareOf(known), patch))) return;
     this.#backOffAfterPatch(workload);
-    onStarted(known, changes);
+    evaluator.noteStart(known, changes);
+    events.rolloutStarted(known, changes);
+    metrics.rollouts.started.inc({ cause: changes[0]?.kind ?? 'version' });
   }
 
   /**
@@ -137,14 +161,21 @@ export class Starter {
     if (facts?.maxUnavailable === 0 || status.changes.every(isRotation)) return undefined;
     const leases = pods.flatMap(({ grantedLeases }) => grantedLeases);
     for (const path of new Set(leases.map(({ listPath }) => listPath)))
-      if ((await this.#deps.poller.recheck(path, signal)) === 'failed') return path;
+      if ((await this.#deps.observer.poller.recheck(path, signal)) === 'failed') return path;
     return undefined;
   }
 
   /** This also holds a rollout that would stop no pod first, because its stuck pod would cast suspicion on a good value. */
-  async #findOtherAddress({ pods, facts, backoff }: KnownWorkload): Promise<Progress | false> {
+  async #findOtherAddress(
+    { pods, facts, backoff }: KnownWorkload,
+    signal: AbortSignal,
+  ): Promise<Progress | false> {
     const pod = pods.at(-1);
-    const address = pod && (await otherAddressOf(this.#deps.policy, pod, facts).catch(asKubeError));
+    const address =
+      pod &&
+      (await this.#deps.mayStop
+        .read('otherAddress', { pod, pods, facts }, signal)
+        .catch(asKubeError));
     if (!isKubeError(address))
       return !!address && { state: 'outdated', reason: 'other-address', address };
     // A rotation must not depend on the storage or the webhooks of Events, so the last answer stands.
@@ -153,18 +184,19 @@ export class Starter {
   }
 
   async #wouldStopUnconfirmedPod(
-    { owner: { namespace }, facts, pods }: KnownWorkload,
+    { facts, pods }: KnownWorkload,
     signal: AbortSignal,
   ): Promise<boolean> {
-    if (!facts?.maxUnavailable) return false;
-    return !(await this.#deps.confirmPods({ namespace, selector: facts.selector, pods }, signal));
+    const pod = pods.at(-1);
+    if (!facts?.maxUnavailable || pod === undefined) return false;
+    return !(await this.#deps.mayStop.read('arePodsConfirmed', { pod, pods, facts }, signal));
   }
 
   /** Another rollout, or a deletion, may have taken a budget since the rules last ran. */
   #isBudgetStillFree(workload: TrackedWorkload): boolean {
     const { known } = workload;
     if (!known.limits?.budgets?.length) return true;
-    this.#deps.evaluate(workload);
+    this.#deps.evaluator.update(workload);
     return known.status.progress.state === 'due';
   }
 
@@ -196,7 +228,7 @@ export class Starter {
 
   #backOff(workload: TrackedWorkload, progress: Progress, delayMs: number): void {
     workload.backOff(progress, this.#deps.clock.wallClock() + delayMs);
-    this.#deps.evaluate(workload);
+    this.#deps.evaluator.update(workload);
   }
 }
 

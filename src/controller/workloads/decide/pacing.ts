@@ -30,6 +30,8 @@ export interface EvaluatedWorkload extends SecretUser {
   readonly revisions: readonly Revision[];
   readonly blocker: Blocker | undefined;
   readonly status: WorkloadStatus;
+  /** Its rollout has had its turn, and the leader is still waiting for the API server. */
+  readonly isStarting?: boolean;
 }
 
 /**
@@ -116,7 +118,7 @@ export function pace<Workload extends EvaluatedWorkload>(
   now: number,
 ): Map<Workload, Progress> {
   const counters = countAll(workloads, limitOf, now);
-  const due = workloads.filter(({ status }) => status.progress.state === 'due');
+  const due = workloads.filter((one) => one.status.progress.state === 'due' && !one.isStarting);
   // Workloads that are not ready go first, because the new version may be what repairs them.
   due.sort((a, b) => Number(a.status.isReady) - Number(b.status.isReady));
   const decisions = new Map<Workload, Progress>();
@@ -177,13 +179,14 @@ function failuresOf(workload: EvaluatedWorkload): Change[] {
 
 /** Returns how a workload's latest rollout counts against the limits, and for which changes. */
 function countOf(
-  { facts, revisions, status }: EvaluatedWorkload,
+  { facts, revisions, status, isStarting }: EvaluatedWorkload,
   now: number,
 ): [RolloutState, changeIds: string[]] | undefined {
   const { progress } = status;
   // Each line of the annotation is the ID of a change that the workload's last rollout delivers.
   const delivered = annotationLines(status.versionsAnnotation);
   const lacking = status.changes.map(({ id }) => id);
+  if (isStarting) return ['active', lacking];
   switch (progress.state) {
     case 'rolling':
       return [isSlow(facts, now) ? 'slow' : 'active', delivered];

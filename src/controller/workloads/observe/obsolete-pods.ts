@@ -3,22 +3,26 @@
  * started, our container is failing, and the policy would give a new pod something else. A rollback leaves such pods behind.
  */
 
-import { inBackground } from '../../../shared/base/background.ts';
+import { Sleeper } from '../../../shared/base/background.ts';
 import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { displayAddress, type Injection } from '../../../shared/kube/our-container.ts';
 import { hasEnded, isServed, type PodFacts } from '../../../shared/kube/pod-facts.ts';
-import { PodKeeper } from '../../../shared/kube/pod-keeper.ts';
 import { POLICY_LOADING_MS, type PolicyProbe } from '../../../shared/kube/policy-probe.ts';
+import type { DeliveryController } from '../../delivery/delivery-controller.ts';
 import type { Ineligible } from '../../delivery/eligibility.ts';
+import type { PodStore } from '../../pods/store.ts';
+import type { StoredPod } from '../../pods/stored-pod.ts';
+import { adviseOn } from '../report/healing.ts';
 
 export type Injections = Pick<PolicyProbe, 'injectionFor'>;
 
 interface ObsoletePodsDeps {
   readonly clock: Clock;
   readonly policy: Injections;
-  /** Is called in each round for a pod that is obsolete, and once when it no longer is. */
-  readonly onVerdict: (uid: string, why: Ineligible | undefined) => void;
+  readonly pods: PodStore;
+  readonly delivery: Pick<DeliveryController, 'noteObsolete'>;
+  readonly settings: { readonly healing: { readonly enabled: boolean } };
 }
 
 /** A series of equal answers about one namespace. Times are in milliseconds since the Unix epoch. */
@@ -40,15 +44,17 @@ const SETTLE_MS = POLICY_LOADING_MS + 4_000;
 /** A replacement fails within this time, if it fails like its predecessor. */
 const REMEMBER_MS = 30 * 60_000;
 
-/** Every controller stores the pods that wait for an injected container. The leader asks the policy about those that fail. */
-export class ObsoletePods extends PodKeeper<PodFacts, Disposable> {
+/** The leader asks the admission policy about the pods that wait for an injected container, and fail. */
+export class ObsoletePods {
   readonly #deps: ObsoletePodsDeps;
+  readonly #sleeper: Sleeper;
   readonly #found = new Map<string, Ineligible>();
   readonly #answers = new Map<string, Answer>();
 
   constructor(deps: ObsoletePodsDeps) {
-    super();
     this.#deps = deps;
+    this.#sleeper = new Sleeper(deps.clock);
+    deps.pods.listen(this);
   }
 
   /** By UID. Empty on a standby. */
@@ -66,24 +72,23 @@ export class ObsoletePods extends PodKeeper<PodFacts, Disposable> {
     return createdAt <= answer.since + POLICY_LOADING_MS ? answer.injection : undefined;
   }
 
-  protected see(facts: PodFacts): void {
-    if (waitsForInjected(facts)) this.pods.set(facts.uid, facts);
-    else this.forget(facts.uid);
+  changed({ uid, starting }: StoredPod): void {
+    if (starting && waitsForInjected(starting)) this.#sleeper.wake();
+    else this.#found.delete(uid);
   }
 
-  protected forget(uid: string): void {
-    this.pods.delete(uid);
+  removed({ uid }: StoredPod): void {
     this.#found.delete(uid);
   }
 
-  protected startWork(): Disposable {
-    return inBackground(async (signal) => {
-      signal.addEventListener('abort', () => this.#found.clear());
-      for (;;) {
-        await pause(this.#deps.clock, ROUND_MS, signal);
-        await this.#round(signal);
-      }
-    });
+  async run(signal: AbortSignal): Promise<never> {
+    const { clock, pods } = this.#deps;
+    signal.addEventListener('abort', () => this.#found.clear());
+    for (;;) {
+      if (!pods.starting().some(waitsForInjected)) await this.#sleeper.until(Infinity, signal);
+      await pause(clock, ROUND_MS, signal);
+      await this.#round(signal);
+    }
   }
 
   async #round(signal: AbortSignal): Promise<void> {
@@ -92,15 +97,16 @@ export class ObsoletePods extends PodKeeper<PodFacts, Disposable> {
     for (const [namespace, { askedAt }] of this.#answers)
       if (askedAt + REMEMBER_MS < now) this.#answers.delete(namespace);
     // A container that keeps crashing looks healthy for a moment at each start.
-    const failing = this.pods
-      .values()
+    const failing = this.#deps.pods
+      .starting()
+      .filter(waitsForInjected)
       .filter((pod) => this.#found.has(pod.uid) || isFailing(pod, now));
     for (const [namespace, pods] of Map.groupBy(failing, (pod) => pod.namespace)) {
       const injection = await policy.injectionFor(namespace);
       signal.throwIfAborted();
       if (injection) this.#noteAnswer(namespace, injection, pods);
       else this.#answers.delete(namespace);
-      for (const pod of pods) if (this.pods.has(pod.uid)) this.#judge(pod);
+      for (const { uid } of pods) this.#judge(uid);
       await pause(clock, BETWEEN_PROBES_MS, signal);
     }
   }
@@ -117,14 +123,19 @@ export class ObsoletePods extends PodKeeper<PodFacts, Disposable> {
     this.#answers.set(namespace, { ...series, askedAt: now });
   }
 
-  #judge(pod: PodFacts): void {
-    const { uid, namespace, ourContainer } = pod;
+  #judge(uid: string): void {
+    const { pods, delivery, settings } = this.#deps;
+    const { starting: pod, replica } = pods.get(uid) ?? {};
+    if (!pod || !waitsForInjected(pod)) return;
+    const { namespace, ourContainer } = pod;
     const current = this.injectionAfter(namespace, ourContainer?.createdAt ?? 0);
     const earlier = this.#found.get(uid);
     const why = current && (earlier ?? whyObsolete(pod, current));
     if (why) this.#found.set(uid, why);
     else this.#found.delete(uid);
-    if (why ?? earlier) this.#deps.onVerdict(uid, why);
+    // The pod's first warning is written before its workload has had a turn.
+    if (why && !earlier && replica && settings.healing.enabled) adviseOn(pods, replica);
+    if (why ?? earlier) delivery.noteObsolete(uid, why);
   }
 }
 

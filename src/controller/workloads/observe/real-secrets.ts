@@ -2,6 +2,7 @@
  * What the leader knows about the real Secrets that pods with rollouts use. The controllers have no right to any Secret,
  * so they rely on the writers' reports, and ask the API server whether each writer may write what it reports.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../shared/base/clock.ts';
 import type { Explanation } from '../../../shared/base/explanation.ts';
@@ -34,14 +35,24 @@ interface Known {
   refusal?: Explanation | undefined;
 }
 
+interface RealSecretsDeps {
+  readonly kube: Kube;
+  readonly clock: Clock;
+  readonly pods: { rolloutPodsIn(namespace: string): readonly Pick<RolloutPod, 'realSecrets'>[] };
+}
+
 export class RealSecrets {
+  readonly #pods: RealSecretsDeps['pods'];
   readonly #kube: Kube;
   readonly #clock: Clock;
   #startedAt = 0;
   /** By namespace, and then by `NAMESPACE/NAME`. */
   readonly #secrets = new Map<string, Map<string, Known>>();
+  /** The namespaces whose Secrets may have changed since `takeNews`. */
+  #news = new Set<string>();
 
-  constructor({ kube, clock }: { readonly kube: Kube; readonly clock: Clock }) {
+  constructor({ kube, clock, pods }: RealSecretsDeps) {
+    this.#pods = pods;
     this.#kube = kube;
     this.#clock = clock;
   }
@@ -50,9 +61,9 @@ export class RealSecrets {
     this.#startedAt = this.#clock.now();
   }
 
-  /** Reports about other Secrets are dropped. A writer repeats its report at each poll. */
-  setPods(namespace: string, pods: readonly RolloutPod[]): void {
-    const used = pods.flatMap(({ realSecrets }) => realSecrets);
+  /** Follows the Secrets that the namespace's pods use now. Reports about others are dropped. A writer repeats its report at each poll. */
+  follow(namespace: string): void {
+    const used = this.#pods.rolloutPodsIn(namespace).flatMap(({ realSecrets }) => realSecrets);
     const known = new Map(used.map((secret) => [secret, this.#get(secret) ?? {}]));
     if (known.size > 0) this.#secrets.set(namespace, known);
     else this.#secrets.delete(namespace);
@@ -84,8 +95,21 @@ export class RealSecrets {
       : undefined;
   }
 
-  /** Takes a writer's report, and returns whether it had any news. After an error, the next poll brings the rest. */
-  async take(writer: Writer, reported: SecretChanges): Promise<boolean> {
+  /** Takes a writer's report. A new leader may hear from a writer before its first tick. */
+  async take(writer: Writer, reported: SecretChanges): Promise<void> {
+    const namespaces = new Set(reported.keys().map(namespaceOf));
+    for (const namespace of namespaces) this.follow(namespace);
+    if (await this.#review(writer, reported)) this.#news = this.#news.union(namespaces);
+  }
+
+  takeNews(): ReadonlySet<string> {
+    const news = this.#news;
+    this.#news = new Set();
+    return news;
+  }
+
+  /** Returns whether the report had any news. After an error, the next poll brings the rest. */
+  async #review(writer: Writer, reported: SecretChanges): Promise<boolean> {
     const news = [...reported].flatMap(([secret, change]) => {
       const known = this.#get(secret);
       if (known?.heard && isDeepStrictEqual(known.heard.writer, writer))

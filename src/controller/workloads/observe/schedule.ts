@@ -3,14 +3,13 @@
 import type { Timing } from '../../../shared/base/clock.ts';
 import { TokenBucket } from '../../../shared/base/token-bucket.ts';
 import type { OldestCheck, OldestChecks } from '../../../shared/telemetry/metrics/oldest-checks.ts';
+import type { GrantSettings } from '../../pods/granted-paths.ts';
 import { CheckQueue } from './check-queue.ts';
 import { isLeaseListPath } from './lease-list.ts';
 import type { PolledPath } from './polled-path.ts';
 
 export interface ScheduleDeps extends Timing {
-  /** The setting `rollouts.interval`. */
-  readonly intervalMs: number;
-  readonly settings: { readonly rollouts: { readonly maxChecksPerSecond: number } };
+  readonly settings: Pick<GrantSettings, 'rollouts'>;
   /** Takes a permit for one request, unless a quota of Vault leaves none. */
   readonly mayCheck: (path: string) => boolean;
 }
@@ -64,7 +63,8 @@ export class Schedule {
 
   /** A new term checks all paths, the oldest first. */
   beginTerm(): void {
-    const { clock, intervalMs } = this.#deps;
+    const { clock, settings } = this.#deps;
+    const { intervalMs } = settings.rollouts;
     const awayMs = clock.now() - this.#lastBatchAt;
     this.#lastBatchAt = clock.now();
     for (const one of this.#paths.values()) {
@@ -109,20 +109,19 @@ export class Schedule {
 
   /** Yields the checks of this second, each with the namespace that has requested it. Those that nothing takes stay due. */
   *batch(): Generator<[check: PolledPath, requestedBy?: string], undefined> {
-    const { clock, intervalMs, settings } = this.#deps;
+    const { clock, settings } = this.#deps;
+    const { intervalMs, maxChecksPerSecond } = settings.rollouts;
     const now = clock.now();
     this.#lastBatchAt = now;
     const needed = Math.ceil((1_000 * this.#paths.size) / Math.max(1_000, intervalMs - EARLY_MS));
-    const rate = Math.min(
-      Math.max(MIN_CHECKS_PER_SECOND, needed),
-      settings.rollouts.maxChecksPerSecond,
-    );
+    const rate = Math.min(Math.max(MIN_CHECKS_PER_SECOND, needed), maxChecksPerSecond);
     yield* this.#requested(now).take(MAX_REQUESTED_PER_SECOND);
     for (const check of this.#due(now).take(rate)) yield [check];
   }
 
   isOverdue({ path, checkedAt }: PolledPath): boolean {
-    const { clock, intervalMs } = this.#deps;
+    const { clock, settings } = this.#deps;
+    const { intervalMs } = settings.rollouts;
     return clock.now() - checkedAt > Math.max(OVERDUE_AFTER_MS[subjectOf(path)], 2 * intervalMs);
   }
 
@@ -147,7 +146,7 @@ export class Schedule {
 
   #take(check: PolledPath, now: number): boolean {
     if (!this.#deps.mayCheck(check.path)) return false;
-    check.dueAt = now + Math.max(1, this.#deps.intervalMs - EARLY_MS);
+    check.dueAt = now + Math.max(1, this.#deps.settings.rollouts.intervalMs - EARLY_MS);
     return true;
   }
 

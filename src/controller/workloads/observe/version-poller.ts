@@ -223,7 +223,7 @@ export class VersionPoller {
   }
 
   #takeMetadata(secret: PolledPath, latest: KvMetadata, polledAt: number): void {
-    const { intervalMs } = this.#deps;
+    const { intervalMs } = this.#deps.settings.rollouts;
     const previous = secret.result?.kind === 'read' ? secret.result : undefined;
     const isNewVersion = previous === undefined || !isSameVersion(previous, latest);
     const settlesInMs = isNewVersion ? Math.min(SETTLE_MS, intervalMs / 2) - latest.ageMs : 0;

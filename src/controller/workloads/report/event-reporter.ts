@@ -28,6 +28,7 @@ interface Subject extends Ticket {
 export class EventReporter {
   readonly #deps: EventReporterDeps;
   readonly #setup: KnownSetup | undefined;
+  readonly #upToDate = new Set<KnownWorkload>();
   readonly #warnings = new StandingProblems<Subject, WorkloadProblem>({
     maxPerSecond: REPORTS_PER_SECOND.rollouts,
     keyOf: ({ state, reason, eventTopic }) => `${state} ${reason} ${eventTopic}`,
@@ -75,14 +76,16 @@ export class EventReporter {
     this.#write(workload, 'VaultVersionKept', current.hash, text);
   }
 
-  /** Call this once a second. Only these workloads get a warning, and the rate limit may leave it for a later call. */
-  writeWarnings(workloads: readonly KnownWorkload[], now: number): void {
-    for (const workload of workloads) {
-      const warnings = problemsOf(workload, this.#setup).filter((one) => one.eventReason);
-      this.#warnings.update(subjectOf(workload), warnings, now);
-    }
-    const upToDate = new Set(workloads);
-    this.#warnings.reportDue(now, ({ workload }) => upToDate.has(workload));
+  updateWarnings(workload: KnownWorkload, now: number): void {
+    const warnings = problemsOf(workload, this.#setup).filter((one) => one.eventReason);
+    this.#warnings.update(subjectOf(workload), warnings, now);
+    this.#upToDate.add(workload);
+  }
+
+  /** Call this once a second. Only workloads that were updated since get a warning, and the rate limit may put it off. */
+  writeWarnings(now: number): void {
+    this.#warnings.reportDue(now, ({ workload }) => this.#upToDate.has(workload));
+    this.#upToDate.clear();
   }
 
   forget(workload: KnownWorkload): void {

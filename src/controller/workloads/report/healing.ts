@@ -1,4 +1,5 @@
 /** Says what healing has done, and why it leaves a pod alone. test/messages.md shows every result. */
+
 import { advise, forPlatform, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { formatTime } from '../../../shared/base/duration.ts';
 import { asHeadline, inSentences } from '../../../shared/base/explanation.ts';
@@ -8,17 +9,33 @@ import {
   type PodNotice,
 } from '../../../shared/kube/events/events-api.ts';
 import { kubectlName } from '../../../shared/kube/owner.ts';
+import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { OWN_TOKEN_PATH } from '../../../shared/wire/versions.ts';
 import type { Replica } from '../../pods/replica.ts';
+import type { PodStore } from '../../pods/store.ts';
 import type { Deadline } from '../decide/deadlines.ts';
-import type { Candidate } from '../decide/disruption/disruption.ts';
+import type { Candidate, Cause } from '../decide/disruption/disruption.ts';
 import {
   explainHold,
   findRefusal,
   type Hold,
   isSignOfFailure,
 } from '../decide/disruption/holds.ts';
+import { findHoldInPod } from '../decide/disruption/rules.ts';
 import { PLAIN_PATH } from './vault-commands.ts';
+
+const COUNTER_BY_CAUSE = {
+  missed: 'replacedPods',
+  obsolete: 'replacedObsoletePods',
+  expiry: 'replacedExpiringPods',
+  revocation: 'replacedExpiringPods',
+  change: 'replacedFailedPods',
+  correction: 'replacedFailedPods',
+} as const satisfies Record<Cause, keyof Metrics['delivery']>;
+
+export function countDeletion({ delivery }: Metrics, cause: Cause): void {
+  delivery[COUNTER_BY_CAUSE[cause]].inc();
+}
 
 export function reportDeletion(
   { logger, write }: EventReporterDeps,
@@ -74,6 +91,18 @@ export function reportNoReplacement(
     message,
   );
   write(leadersNotice(workload, 'VaultPodNotReplaced', '', inSentences({ message, remedy })));
+}
+
+interface Holds {
+  holdOf(candidate: Candidate): Hold | undefined;
+  readonly facts: { readonly canSurge?: boolean } | undefined;
+}
+
+/** Notes in the store what the warning about a missed or obsolete pod should advise. */
+export function adviseOn(pods: PodStore, pod: Replica, healing?: Holds): void {
+  const candidate = { cause: pod.missed ? 'missed' : 'obsolete', pod } as const;
+  const hold = findHoldInPod(candidate) ?? healing?.holdOf(candidate);
+  pods.remedies.set(pod.uid, remedyFor(pod, hold, healing?.facts?.canSurge));
 }
 
 /**

@@ -6,7 +6,7 @@ import {
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { WORKLOAD_STATES } from '../../../shared/wire/problems/workloads.ts';
 import type { KnownWorkload } from '../known-workload.ts';
-import type { RolloutController } from '../rollout-controller.ts';
+import type { Reconciler } from '../reconcile.ts';
 import { restartCommand } from './commands.ts';
 import { outageLabels, workloadLabel } from './outage-labels.ts';
 import { problemsOf } from './problems.ts';
@@ -19,14 +19,14 @@ const NO_NAMES = { app_namespace: '', workload: '', secret: '' };
  */
 export function registerRolloutMetrics(
   metrics: Pick<Metrics, 'rollouts' | 'onScrape'>,
-  rollouts: Pick<RolloutController, 'workloads' | 'workloadsWithOutage'>,
+  currentReconciler: () => Pick<Reconciler, 'workloads' | 'workloadsWithOutage'> | undefined,
 ): void {
   const { workloads: gauge, appMistakes } = metrics.rollouts;
   metrics.onScrape(() => {
-    const workloads = rollouts.workloads();
+    const workloads = currentReconciler()?.workloads();
     gauge.reset();
     appMistakes.reset();
-    countOutages(metrics.rollouts, rollouts.workloadsWithOutage());
+    countOutages(metrics.rollouts, currentReconciler()?.workloadsWithOutage() ?? []);
     countHeld(metrics.rollouts, workloads ?? []);
     if (workloads === undefined) return;
     const problems = workloads.map((workload) => problemsOf(workload)[0]);

@@ -2,33 +2,42 @@
 import { forPlatform } from '../../../shared/base/advice.ts';
 import { formatTime } from '../../../shared/base/duration.ts';
 import { kubectlName } from '../../../shared/kube/owner.ts';
-import type { Replacement } from '../../freshness/problems.ts';
+import { NOT_CHECKED, type Replacement } from '../../freshness/problems.ts';
+import type { Replica } from '../../pods/replica.ts';
+import type { Healing } from '../act/delete-pod.ts';
 import type { Deadline } from '../decide/deadlines.ts';
 import { type Hold, isExpected } from '../decide/disruption/holds.ts';
-import type { Healer } from '../healer.ts';
-import type { RolloutController } from '../rollout-controller.ts';
+import type { TermDeps } from '../deps.ts';
+import type { TrackedWorkload } from '../tracked-workload.ts';
 import { remedyForExpiring } from './healing.ts';
 
-/** Returns undefined if the pod needs no replacement, and `unknown` while the leader has yet to look at it. */
-export function findReplacement(
-  uid: string,
-  rollouts: RolloutController,
-  healer: Healer | undefined,
-): Replacement | 'unknown' | undefined {
-  const deadlines = rollouts.deadlines();
-  const deadline = deadlines?.get(uid);
-  if (deadlines === undefined || deadline?.rollout === 'unknown') return 'unknown';
-  if (deadline === undefined) return undefined;
-  if (deadline.rollout !== 'none') return describeReplacement(deadline);
-  if (healer === undefined) {
-    const { isLastPod, pod } = deadline;
-    return describeReplacement(
-      deadline,
-      isLastPod ? { reason: 'last-pod', subject: pod.name } : undefined,
-    );
+/** Brings the warnings of the workload's pods up to date. */
+export function reportPods(
+  { problems, clock }: Pick<TermDeps, 'problems' | 'clock'>,
+  workload: TrackedWorkload,
+  healing: Healing | undefined,
+): void {
+  const { pods, deadlines } = workload.known;
+  for (const pod of pods) {
+    const deadline = deadlines.get(pod.uid);
+    // A guess would replace the pod's last warning, which is more likely to be right.
+    if (deadline?.rollout === 'unknown' && !workload.isUnreachable(clock.now())) continue;
+    problems.setReplacement(pod.uid, deadline && replacementOf(pod, deadline, healing));
   }
-  const hold = healer.holdOf(uid, deadline);
-  return hold ? describeReplacement(deadline, hold) : 'unknown';
+}
+
+function replacementOf(
+  pod: Replica,
+  deadline: Deadline,
+  healing: Healing | undefined,
+): Replacement {
+  const { rollout, revokedPaths, noticedAt, isLastPod } = deadline;
+  if (rollout === 'unknown') return { ...NOT_CHECKED, revokedPaths, noticedAt };
+  if (rollout !== 'none') return describeReplacement(deadline);
+  const withoutHealing = isLastPod
+    ? ({ reason: 'last-pod', subject: pod.name } as const)
+    : undefined;
+  return describeReplacement(deadline, healing?.holdOfExpiring(pod, deadline) ?? withoutHealing);
 }
 
 /** @param hold why the pod is kept. Without one, the pod depends on a rollout. */

@@ -241,7 +241,10 @@ test('on a slow API server, pods that ask together still share one dry run for e
 test('the warning of a missed pod follows the policy and healing, is repeated, and ends with the pod', async () => {
   let state: PolicyState | KubeError = 'not-in-effect';
   let healing: string | undefined;
-  const rig = new Rig({ policy: { stateFor: async () => state }, healingRemedy: () => healing });
+  const rig = new Rig({
+    policy: { stateFor: async () => state },
+    remedies: { get: () => healing },
+  });
   const newWarnings = async (ms: number) => {
     await rig.advance(ms);
     return rig.reported

@@ -107,7 +107,7 @@ test('a password in an address is not repeated', async () => {
 });
 
 async function aLeaderWith(facts: PodFacts, healingRemedy = (): string | undefined => undefined) {
-  const rig = new Rig({ healingRemedy });
+  const rig = new Rig({ remedies: { get: healingRemedy } });
   await rig.leads();
   await rig.watchSays({ kind: 'pod', facts });
   const events = () => rig.reported.splice(0).flatMap((one) => eventForReport(one)?.message ?? []);

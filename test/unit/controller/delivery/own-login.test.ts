@@ -47,7 +47,7 @@ test('the leader reports the stale secret of a sidecar that it can reach, and no
   rig.leads();
   await rig.advanceSeconds(60);
   assert.match(rig.events().join('\n'), /^web-1 Warning VaultSecretStale db.*$/);
-  assert.equal(rig.monitor.findings()?.unchecked, 0);
+  assert.equal(rig.findings()?.unchecked, 0);
 });
 
 test('the controllers do not keep the token of a pod with vault-role alive, so its leases need the sidecar', () => {

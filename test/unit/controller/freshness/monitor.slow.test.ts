@@ -96,7 +96,7 @@ for (const [signal, send] of Object.entries<(rig: FreshnessRig) => void>({
   'turning unready': (rig) => rig.sees(unready(LAST)),
   'a restart': (rig) => rig.sees(LAST.withInitRestarted().sidecarStarted()),
   'being unready when the leader changes': (rig) => {
-    rig.monitor[Symbol.dispose]();
+    rig.leader[Symbol.dispose]();
     rig.sees(unready(LAST));
     rig.leads();
   },
@@ -162,7 +162,7 @@ test('a problem stays while its sidecar is silent or restarts', async () => {
 });
 
 for (const [how, end] of Object.entries<(rig: FreshnessRig) => void>({
-  'is deleted': (rig) => rig.monitor.take({ kind: 'gone', uid: WEB.build().metadata.uid }),
+  'is deleted': (rig) => rig.pods.take({ kind: 'gone', uid: WEB.build().metadata.uid }),
   'is terminating': (rig) => rig.sees(WEB.deleting()),
   'has succeeded': (rig) => rig.sees(WEB.succeeded()),
   'is missing from a new list': (rig) => rig.lists([]),
@@ -217,7 +217,7 @@ test('the leader wakes up every second only while there are sidecars to poll', a
   const msAsleep = () => (rig.clock.nextWake() ?? Infinity) - rig.clock.now();
   assert.equal(msAsleep(), 15_000);
   rig.sees(WEB);
-  assert.notEqual(rig.monitor.findings()?.checkedAt, undefined);
+  assert.notEqual(rig.findings()?.checkedAt, undefined);
   await rig.advanceSeconds(1);
   assert.deepEqual([rig.questions, msAsleep()], [[ipOf(0)], 1_000]);
   rig.lists([]);
@@ -240,7 +240,7 @@ test('an app that may be renewing its own token is shown, but gets no Event and 
   const message = encodeToken({ accessor: 'a', ttlSeconds: 3_600 });
   const pod = aPod().annotated('web').withInitRunning().withInitEnded(0, message).running();
   const { rig } = await leading([pod], 3_000);
-  const [cause = assert.fail()] = listRunning(rig.monitor.findings(), true).expiring;
+  const [cause = assert.fail()] = listRunning(rig.findings(), true).expiring;
   assert.deepEqual([cause.reason, cause.severity], ['token-not-renewed', 'warning']);
   assert.deepEqual([rig.events(), await rig.samples()], [[], ['unchecked 0']]);
 });
@@ -249,7 +249,7 @@ test('the status says what the first round has not covered yet, and what cannot 
   const { rig } = await leading([aPod({ name: 'plain' }).running(), ...sidecarPods(500)], 0);
   const answers = ['{"secretMs":5000}', undefined, '{"tokenMs":1e300,"secretMs":"<b>"}', DENIED];
   rig.answer = (ip) => answers.concat('{}').at([0, 1, 2, 3].map(ipOf).indexOf(ip));
-  const shown = () => listRunning(rig.monitor.findings(), true);
+  const shown = () => listRunning(rig.findings(), true);
   await rig.advanceSeconds(20);
   assert.deepEqual(shown().survey, {
     checked: null,
@@ -280,7 +280,8 @@ function aPodWithRollouts(name: string): PodBuilder {
     versions: [],
   };
   const pod = aPod({ name, namespace: 'shop' }).annotated('web').withInitRunning();
-  return pod.withInitEnded(0, encodeToken(token, report)).running();
+  const asking = pod.withAnnotation('pod.boostport.com/vault-on-change', 'rollout');
+  return asking.withInitEnded(0, encodeToken(token, report)).running();
 }
 
 function keptFor(reason: string, revokedPaths: string[] = []) {
@@ -288,10 +289,10 @@ function keptFor(reason: string, revokedPaths: string[] = []) {
   return { revokedPaths, noticedAt: 0, obstacle, remedy: `mend the ${reason}` };
 }
 
-test("a kept pod's warning follows what is in its way, and a new term doesn't guess at that", async () => {
+test("a kept pod's warning follows what is in its way", async () => {
   const rig = new FreshnessRig([aPodWithRollouts('web-0')]);
   rig.replacement = keptFor('budget');
-  const term = rig.leads();
+  rig.leads();
   await rig.advanceSeconds(800);
   rig.replacement = keptFor('quota');
   await rig.advanceSeconds(20);
@@ -300,14 +301,6 @@ test("a kept pod's warning follows what is in its way, and a new term doesn't gu
   assert.ok(
     (await rig.samples()).includes(`not_replaced{${labels},reason="quota",subject="web"} 1`),
   );
-
-  term.abort();
-  rig.replacement = 'unknown';
-  rig.leads();
-  await rig.advanceSeconds(40);
-  assert.deepEqual(rig.events(), []);
-  await rig.advanceSeconds(40);
-  assert.match(rig.events().join(), messageFor('VaultSecretStale', 'not checked'));
 });
 
 for (const [when, replacement, canUseVault, isAlerted] of [
@@ -374,15 +367,4 @@ test("a node's slow clock doesn't make a new pod's secret look expired", async (
   rig.leads();
   await rig.advanceSeconds(600);
   assert.deepEqual(rig.events(), []);
-});
-
-test('a revoked lease does not count as current while the leader cannot check its workload', async () => {
-  const rig = new FreshnessRig([aPodWithRollouts('web-0')]);
-  rig.replacement = keptFor('budget', ['database/creds/web']);
-  rig.leads();
-  await rig.advanceSeconds(20);
-  rig.replacement = 'unknown';
-  await rig.advanceSeconds(100);
-  assert.doesNotMatch(rig.events().join(), /current again/);
-  assert.match((await rig.samples()).join(), /secret="revoked",reason="not-checked"/);
 });

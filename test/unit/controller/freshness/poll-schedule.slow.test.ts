@@ -63,7 +63,7 @@ test('answers outlast a short lapse, but not a long one', async () => {
   await rig.advanceSeconds(3_600);
   rig.leads();
   assert.deepEqual(await rig.samples(), ['unchecked 0']);
-  assert.deepEqual(rig.monitor.oldestCheck(), { ageMs: 0, isOverdue: false });
+  assert.deepEqual(rig.oldestCheck(), { ageMs: 0, isOverdue: false });
 });
 
 test('a poll that the end of a term cuts off does not count', async () => {
@@ -71,7 +71,7 @@ test('a poll that the end of a term cuts off does not count', async () => {
   rig.answer = () => undefined;
   await leadFor(rig, 2, 10);
   rig.leads();
-  assert.partialDeepStrictEqual(rig.monitor.findings(), { unchecked: 0, notYetPolled: 1 });
+  assert.partialDeepStrictEqual(rig.findings(), { unchecked: 0, notYetPolled: 1 });
 });
 
 test('the schedule follows the pods that come and go between two terms', async () => {
@@ -81,18 +81,18 @@ test('the schedule follows the pods that come and go between two terms', async (
   rig.leads();
   await rig.advanceSeconds(10);
   assert.deepEqual(rig.questions, [ipOf(0), ipOf(1)]);
-  assert.equal(rig.monitor.oldestCheck()?.ageMs, 9_000);
+  assert.equal(rig.oldestCheck()?.ageMs, 9_000);
 });
 
 test('a long round is not overdue, unless the leader keeps less than half of its pace', async () => {
   const rig = new FreshnessRig(sidecarPods(3_000));
-  assert.equal(rig.monitor.oldestCheck(), undefined);
+  assert.equal(rig.oldestCheck(), undefined);
   rig.leads();
   await rig.advanceSeconds(400);
-  assert.deepEqual(rig.monitor.oldestCheck(), { ageMs: 299_000, isOverdue: false });
+  assert.deepEqual(rig.oldestCheck(), { ageMs: 299_000, isOverdue: false });
   for (let lapse = 0; lapse < 15; lapse += 1) await leadFor(rig, 10, 30);
   rig.leads();
-  assert.deepEqual(rig.monitor.oldestCheck(), { ageMs: 749_000, isOverdue: true });
+  assert.deepEqual(rig.oldestCheck(), { ageMs: 749_000, isOverdue: true });
   await rig.advanceSeconds(300);
-  assert.equal(rig.monitor.oldestCheck()?.isOverdue, false);
+  assert.equal(rig.oldestCheck()?.isOverdue, false);
 });

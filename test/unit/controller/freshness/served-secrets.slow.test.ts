@@ -105,10 +105,10 @@ test("one team's 200 failures hide no other team's Event, alert or status", asyn
   ]);
   const shown = (filter: string) =>
     listWriterStatuses(
-      rig.monitor.writers(),
+      rig.foundWriters(),
       parseFilter(filter),
       true,
-      rig.monitor.findings()?.servedSecrets,
+      rig.findings()?.servedSecrets,
     ).deployments.map(({ problems }) => problems.flatMap(({ entries }) => entries));
   assert.deepEqual([shown('namespace:shop'), shown('namespace:bank')], [[['shop/db']], []]);
 
@@ -219,6 +219,6 @@ test("a Secret in the writer's own namespace gets an Event if the summary omits 
   assert.deepEqual(events.sort(), ['shop/api VaultSecretStale', STALE]);
   const messages = rig.events().join();
   for (const cause of [/with a lease/, /missing a field/]) assert.match(messages, cause);
-  assert.deepEqual(rig.monitor.findings()?.servedSecrets, []);
+  assert.deepEqual(rig.findings()?.servedSecrets, []);
   assert.deepEqual(await rig.hears([leased]), [CURRENT]);
 });

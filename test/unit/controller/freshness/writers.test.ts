@@ -36,7 +36,7 @@ class Rig extends FreshnessRig {
     this.put({ ...options, status: unavailable(this.clock.wallClock(), why) });
   }
 
-  writers = (filter = '') => listWriterStatuses(this.monitor.writers(), parseFilter(filter), true);
+  writers = (filter = '') => listWriterStatuses(this.foundWriters(), parseFilter(filter), true);
   states = () => this.writers().deployments.map(({ state }) => state);
   alarms = async () => (await this.samples()).filter((sample) => sample.includes('writer'));
   /** The Events on Deployments since the last call. */

@@ -1,7 +1,7 @@
 /** test/simulation/broken-upgrade.test.ts has the pods that can't pull. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { InitImages } from '../../../../src/controller/pods/init-images.ts';
 import { decodeReplica } from '../../../../src/controller/pods/replica.ts';
 import {
   CANNOT_PULL,
@@ -11,15 +11,17 @@ import {
   injectedFacts,
   injectedPod,
 } from '../../../support/kube/injected-pod.ts';
+import { aPodStore } from '../../../support/leader.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const RUNNING = decodeReplica(injectedFacts(exited(0)), injectedPod(exited(0)));
 
 function afterSeeing(...pod: Parameters<typeof injectedPod>) {
   const clock = virtualClock();
-  const images = new InitImages(clock, { injectionAfter: () => undefined });
-  images.take({ kind: 'pod', facts: injectedFacts(...pod) });
-  const find = (declaredInitImage?: string) => images.findFailedPod(RUNNING, { declaredInitImage });
+  const pods = aPodStore(clock);
+  pods.take({ kind: 'pod', facts: injectedFacts(...pod) });
+  const find = (declaredInitImage?: string) =>
+    pods.initImages.findFailedPod(RUNNING, declaredInitImage, { injectionAfter: () => undefined });
   return { clock, find };
 }
 

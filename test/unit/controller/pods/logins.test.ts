@@ -1,12 +1,13 @@
 /** Which refused logins count against stopping a pod. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Logins } from '../../../../src/controller/pods/logins.ts';
 import { decodeReplica } from '../../../../src/controller/pods/replica.ts';
 import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { encodeFailure, InitError } from '../../../../src/shared/wire/termination.ts';
 import { asPod } from '../../../support/kube/pod-json.ts';
+import { aPodStore } from '../../../support/leader.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const UNKNOWN_KEY = new InitError('login-refused', { text: 'no key', cause: 'untrusted-token' });
@@ -41,10 +42,10 @@ function pod(name: string, sample: Sample = {}) {
 }
 
 function holdsShop(...others: readonly ReturnType<typeof pod>[]): boolean {
-  const logins = new Logins(clock);
+  const pods = aPodStore(clock);
   const web = pod('web', { namespace: 'shop', minutesOld: 60 });
-  for (const { facts } of [web, ...others]) logins.take({ kind: 'pod', facts });
-  return logins.isRefused(web.replica);
+  for (const { facts } of [web, ...others]) pods.take({ kind: 'pod', facts });
+  return pods.logins.isRefused(web.replica);
 }
 
 test('an unknown key counts for every namespace, until a pod has logged in', () => {

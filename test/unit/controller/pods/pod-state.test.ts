@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { decodePodState } from '../../../../src/controller/pods/pod-state.ts';
-import { PodIndex } from '../../../../src/controller/status/collect/pod-index.ts';
+import { listOtherPods } from '../../../../src/controller/status/collect/other-pods.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { leading } from '../../../support/delivery/rig.ts';
 import { listWaiting } from '../../../support/delivery/waiting.ts';
 import { asPod, ENDED, type PodJson } from '../../../support/kube/pod-json.ts';
 import { aPod, type PodBuilder } from '../../../support/kube/pods.ts';
+import { aPodStore } from '../../../support/leader.ts';
 import { aStatus } from '../../../support/status.ts';
 
 const MISSING = 'secret-missing: Vault has no secret at secret/shop/gone';
@@ -96,21 +97,24 @@ test('an init container that crashes without a word is stuck at once', async () 
   assert.match(problem?.message ?? '', /139/);
 });
 
-async function listed(index: PodIndex, filter = '') {
+async function listed(store: ReturnType<typeof aPodStore>, filter = '') {
   const { clock } = await leading([]);
-  return await index.list(parseFilter(filter), new Set(), { clock, isChecked: () => true });
+  return await listOtherPods(store.all(), parseFilter(filter), new Set(), {
+    clock,
+    isChecked: () => true,
+  });
 }
 
 test('a failed pod is shown with its cause, apart from those that have ended otherwise', async () => {
-  const index = new PodIndex();
+  const store = aPodStore();
   const pods = [
     JOB.withInitEnded(1, MISSING).failed(),
     failedLater(running('app').withInitEnded(0)),
     running('done').withInitEnded(0).succeeded(),
     running('old').deleting(),
   ];
-  for (const pod of pods) index.take({ kind: 'pod', facts: factsOf(pod) });
-  const status = aStatus('a', 'a', await listed(index));
+  for (const pod of pods) store.take({ kind: 'pod', facts: factsOf(pod) });
+  const status = aStatus('a', 'a', await listed(store));
   const printed = renderStatus(status, { isFiltered: true, colours: false });
   assert.match(printed, /^! 1 matching pod has failed/);
   assert.match(printed, /Failed pods\n! 1 pod: .*\n.*shop\/gone.*delete the pod.*\n.*shop\/job, /);
@@ -118,18 +122,18 @@ test('a failed pod is shown with its cause, apart from those that have ended oth
 });
 
 test('thousands of failed pods form one group, which lasts for as long as a list finds them', async () => {
-  const index = new PodIndex();
+  const store = aPodStore();
   const listFinds = (count: number) => {
-    index.take({ kind: 'sync-started' });
+    store.take({ kind: 'sync-started' });
     for (let at = 0; at < count; at += 1) {
       const facts = factsOf(running(`job-${at}`).withInitEnded(1, MISSING).failed());
-      index.take({ kind: 'failed-earlier', facts });
+      store.take({ kind: 'failed-earlier', facts });
     }
-    index.take({ kind: 'sync-finished' });
+    store.take({ kind: 'sync-finished' });
   };
   listFinds(2_000);
-  assert.partialDeepStrictEqual((await listed(index)).failed, { groups: [{ count: 2_000 }] });
+  assert.partialDeepStrictEqual((await listed(store)).failed, { groups: [{ count: 2_000 }] });
   listFinds(1);
-  assert.equal((await listed(index)).failed.count, 1);
-  assert.equal((await listed(index, 'pod:other')).failed.count, 0);
+  assert.equal((await listed(store)).failed.count, 1);
+  assert.equal((await listed(store, 'pod:other')).failed.count, 0);
 });

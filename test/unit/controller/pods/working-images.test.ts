@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WorkingImages } from '../../../../src/controller/pods/working-images.ts';
 import type { PodEvent } from '../../../../src/shared/kube/pod-facts.ts';
 import {
   CANNOT_PULL,
@@ -8,6 +7,7 @@ import {
   exited,
   injectedFacts,
 } from '../../../support/kube/injected-pod.ts';
+import { aPodStore } from '../../../support/leader.ts';
 
 function pod(uid: string, init: object, metadata = {}): PodEvent {
   return { kind: 'pod', facts: injectedFacts(init, { metadata: { uid, ...metadata } }) };
@@ -18,9 +18,9 @@ const WORKS = pod('works', exited(0), { namespace: 'billing' });
 
 /** What the readers of the watch get about each pod, in order. */
 function passedOn(...events: PodEvent[]): string[] {
-  const images = new WorkingImages();
+  const pods = aPodStore();
   return events
-    .flatMap((event) => images.correct(event))
+    .flatMap((event) => pods.take(event))
     .flatMap((event) => (event.kind === 'pod' ? event.facts : []))
     .map(({ uid, ourContainer }) => `${uid}: ${ourContainer?.imageFault ?? 'no fault'}`);
 }

@@ -4,7 +4,7 @@ import type { DeliveryReport } from '../../../../src/controller/delivery/reporte
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { History } from '../../../../src/controller/status/collect/history.ts';
-import { PodIndex } from '../../../../src/controller/status/collect/pod-index.ts';
+import { listOtherPods } from '../../../../src/controller/status/collect/other-pods.ts';
 import { resolutionOf } from '../../../../src/controller/status/describe.ts';
 import { headline } from '../../../../src/controller/status/headline.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
@@ -14,6 +14,7 @@ import { aPod, manyPods } from '../../../support/delivery/pods.ts';
 import { answered, leading, type Rig } from '../../../support/delivery/rig.ts';
 import { namedRole } from '../../../support/delivery/roles.ts';
 import { listWaiting } from '../../../support/delivery/waiting.ts';
+import { aPodStore } from '../../../support/leader.ts';
 import { aStatus } from '../../../support/status.ts';
 
 const WEB = aPod();
@@ -152,22 +153,25 @@ test('a possible interception stays open when its pod starts', async () => {
 
 test('every pod that uses Vault has a state, until it is gone', async () => {
   const { clock } = await leading([]);
-  const index = new PodIndex();
+  const store = aPodStore();
   const pods = [
     WEB.named('new'),
     WEB.named('good').ended(),
     WEB.named('silent').ended(),
     WEB.named('stuck'),
   ].map((pod) => pod.facts());
-  for (const facts of pods) index.take({ kind: 'pod', facts });
+  for (const facts of pods) store.take({ kind: 'pod', facts });
   const [first = '', good = '', , stuck = ''] = pods.map(({ uid }) => uid);
   const states = async () => {
     const isChecked = (uid: string) => uid === good;
-    const { otherPods } = await index.list(ALL, new Set([stuck]), { clock, isChecked });
+    const { otherPods } = await listOtherPods(store.all(), ALL, new Set([stuck]), {
+      clock,
+      isChecked,
+    });
     return otherPods.pods.map(({ name, state }) => `${name} ${state}`);
   };
   assert.deepEqual(await states(), ['new starting', 'silent unchecked', 'good healthy']);
-  index.take({ kind: 'gone', uid: first });
+  store.take({ kind: 'gone', uid: first });
   assert.deepEqual(await states(), ['silent unchecked', 'good healthy']);
 });
 

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isCrashing } from '../../../../src/controller/pods/rollout-pod.ts';
-import { decodeWatchedPod } from '../../../../src/controller/pods/watched-pod.ts';
+import { decodeRolloutPod, isCrashing } from '../../../../src/controller/pods/rollout-pod.ts';
+import { decodePodWithTokenClaim } from '../../../../src/controller/pods/token-claim.ts';
 import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { DEPLOYMENT } from '../../../../src/shared/kube/workloads/deployment.ts';
 import { rbacRuleFor } from '../../../../src/shared/kube/workloads/kinds.ts';
@@ -164,9 +164,9 @@ function decoded(
     spec: { ...pod.spec, initContainers: [{ name, env }] },
     status,
   });
-  const facts = decodeWatchedPod(json, { authorization: undefined, allowLoopback: false }, true);
+  const facts = decodePodWithTokenClaim(json) ?? assert.fail();
   return {
-    ...(facts?.rollout ?? assert.fail()),
+    ...(decodeRolloutPod(facts, json, false) ?? assert.fail()),
     grantedVersions: [],
     grantedLeases: [],
     reportSeenAt: 0,

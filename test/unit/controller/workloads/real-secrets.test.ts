@@ -1,7 +1,6 @@
 /** Rollouts of workloads that use a writer's Secret. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RolloutPod } from '../../../../src/controller/pods/rollout-pod.ts';
 import { RealSecrets } from '../../../../src/controller/workloads/observe/real-secrets.ts';
 import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
 import {
@@ -193,19 +192,21 @@ test('one report of 1,500 Secrets in 300 namespaces is followed in full, and the
     reviews += 1;
     return { status: { allowed: true } } as never;
   };
-  const secrets = new RealSecrets({ kube: { json }, clock: virtualClock() });
   const names = Array.from(
     { length: 1_500 },
     (_, at) => `${'n'.repeat(50)}${at % 300}/${'s'.repeat(50)}${at}`,
   );
-  for (const [namespace, realSecrets] of Map.groupBy(names, namespaceOf))
-    secrets.setPods(namespace, [{ realSecrets } as unknown as RolloutPod]);
+  const used = Map.groupBy(names, namespaceOf);
+  const pods = { rolloutPodsIn: (name: string) => [{ realSecrets: used.get(name) ?? [] }] };
+  const secrets = new RealSecrets({ kube: { json }, clock: virtualClock(), pods });
   const changes = new Map(names.map((name) => [name, { changedAt: 1e12, isNew: false }]));
   const report = () =>
-    secrets.take(
-      { namespace: 'platform', serviceAccount: 'writer' },
-      parseChanges(encodeChanges(changes)),
-    );
+    secrets
+      .take(
+        { namespace: 'platform', serviceAccount: 'writer' },
+        parseChanges(encodeChanges(changes)),
+      )
+      .then(() => secrets.takeNews().size > 0);
   await report();
   assert.ok(names.every((name) => secrets.lastChange(name)));
   changes.set(names.at(-1) ?? '', { changedAt: 2e12, isNew: false });

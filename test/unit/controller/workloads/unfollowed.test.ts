@@ -11,13 +11,9 @@ import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import type { KnownSetup } from '../../../../src/shared/wire/setup-remedy.ts';
 import { encodeToken, parseToken } from '../../../../src/shared/wire/termination.ts';
 import { parseVersions, UNFOLLOWED_REASONS } from '../../../../src/shared/wire/versions.ts';
+import { grants } from '../../../support/leader.ts';
 import { messageFor } from '../../../support/messages.ts';
-import {
-  API,
-  aRunningWorkload,
-  grants,
-  RolloutWorld,
-} from '../../../support/rollouts/rollout-world.ts';
+import { API, aRunningWorkload, RolloutWorld } from '../../../support/rollouts/rollout-world.ts';
 import { aStatus } from '../../../support/status.ts';
 
 const NOTHING = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };

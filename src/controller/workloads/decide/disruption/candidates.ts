@@ -1,6 +1,7 @@
 /** Which pods of a workload are next in line for a deletion. */
 
 import { byName, type Miss, type Replica } from '../../../pods/replica.ts';
+import type { KnownWorkload } from '../../known-workload.ts';
 import type { Deadline } from '../deadlines.ts';
 import { isServing } from './availability.ts';
 import { type Candidate, hasExpired } from './disruption.ts';
@@ -9,6 +10,23 @@ import { findHoldInPod } from './rules.ts';
 export function isReplaceable(pod: Replica): pod is Replica & { readonly missed: Miss } {
   const isMissed = pod.missed?.isHelped === true && !pod.isTerminating;
   return isMissed && !findHoldInPod({ cause: 'missed', pod });
+}
+
+/** @param workload undefined unless the pod asks for rollouts, and the leader's copy of its workload is up to date */
+export function candidateOf(
+  pod: Replica,
+  workload: Pick<KnownWorkload, 'deadlines' | 'status'> | undefined,
+  isObsolete: boolean,
+  now: number,
+): Candidate | undefined {
+  if (isReplaceable(pod)) return { cause: 'missed', pod };
+  if (isObsolete) return { cause: 'obsolete', pod };
+  const deadline = workload?.deadlines.get(pod.uid);
+  const plan = workload?.status.correction;
+  if (plan?.uid === pod.uid && !pod.isReady && !deadline?.isRevoked)
+    return { cause: 'correction', pod, plan };
+  const isDue = deadline?.rollout === 'none' && isNear(deadline, now);
+  return isDue ? expiringCandidate(pod, deadline) : undefined;
 }
 
 export function expiringCandidate(pod: Replica, deadline: Deadline): Candidate {
