@@ -44,7 +44,7 @@ export function standInVault(): Pick<Servers, 'vault' | 'revokeLease' | 'changeS
     if (path === 'auth/token/lookup-self') return { data: TOKEN };
     if (path.startsWith('auth/token/renew-'))
       return { auth: { lease_duration: TOKEN_SECONDS, renewable: true } };
-    if (path.endsWith('/secret-id') || path === 'sys/internal/ui/mounts') return wrapped();
+    if (path.endsWith('/secret-id') || path.startsWith('sys/internal/ui/mounts')) return wrapped();
     if (path.startsWith('sys/health')) return { sealed: false };
     return /^sys\/wrapping\/lookup|\/destroy$/.test(path) ? { data: {} } : undefined;
   };
