@@ -85,6 +85,17 @@ test('a refused service account leaves the push unused, and the token file is re
   assert.match(await answerOf(container, push), /^exchanged/);
 });
 
+test("the answer tells an unknown key, which every pod would meet, from the pod's own error", async () => {
+  const causeWith = async (jwt: string) => {
+    await using container = await start({}, jwt);
+    const reply = await container.push(await pushFor('shop'));
+    assert.ok(reply.kind === 'answered' && reply.result === 'login-refused');
+    return reply.diagnosis?.cause;
+  };
+  assert.equal(await causeWith(tokenIssuer().token(SHOP)), 'untrusted-token');
+  assert.equal(await causeWith(issuer.token({ ...SHOP, audience: 'api' })), undefined);
+});
+
 test('each mistake before the login is explained in the answer', async () => {
   for (const [environment, jwt, expected] of [
     [{}, issuer.token({ ...SHOP, audience: 'api' }), /does not accept the token's audience, api/],
