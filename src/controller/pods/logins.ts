@@ -11,22 +11,34 @@ interface Pods {
   get(uid: string): StoredPod | undefined;
 }
 
-const ALL_NAMESPACES = '*';
+interface Refusal {
+  readonly namespace: string;
+  readonly at: number;
+}
+
 const MAX_REMEMBERED = 10_000;
+/** For this long, the refusals of a namespace that has been contradicted count only there. */
+const DOUBT_MS = 24 * 3_600_000;
 
 /**
- * Only a refusal that would meet every pod counts, such as an unknown signing key. A pod that declares its own init
- * container can report anything, so it holds up only its own namespace. Times are in milliseconds since the Unix epoch.
+ * Only a refusal that would meet every pod counts, such as an unknown signing key. A tenant can forge that. So a pod that
+ * declares its own init container speaks only for its namespace, and a namespace can't go on holding up the others once
+ * one of them has logged in. Times are in milliseconds since the Unix epoch.
  */
 export class Logins {
   readonly #clock: Clock;
   readonly #pods: Pods;
   /** The UIDs of the pods that can't start without a login. A restarted sidecar can go on with its old token. */
   readonly #mustLogIn = new Set<string>();
-  /** By `NAMESPACE LOGIN`. */
+  /** What holds for one namespace, by `NAMESPACE LOGIN`. */
   readonly #refusedAt = new RecentMap<number>(MAX_REMEMBERED);
-  /** By login. */
   readonly #acceptedAt = new RecentMap<number>(MAX_REMEMBERED);
+  /** What holds for all namespaces, by login. */
+  readonly #lastRefusal = new RecentMap<Refusal>(MAX_REMEMBERED);
+  readonly #lastAcceptedAt = new RecentMap<number>(MAX_REMEMBERED);
+  /** These two are by namespace. */
+  readonly #contradictedAt = new RecentMap<number>(MAX_REMEMBERED);
+  readonly #injectedLogin = new RecentMap<string>(MAX_REMEMBERED);
 
   constructor(clock: Clock, pods: Pods) {
     this.#clock = clock;
@@ -34,13 +46,17 @@ export class Logins {
   }
 
   changed(_pod: StoredPod, _previous: StoredPod | undefined, facts: PodFacts): void {
-    const { uid, ourContainer, initState, failure } = facts;
+    const { uid, namespace, ourContainer, initState, failure } = facts;
     if (ourContainer?.login === undefined) return;
-    const { login, createdAt, blocksApp } = ourContainer;
+    const { login, createdAt, blocksApp, isInjected } = ourContainer;
+    if (isInjected && this.#injectedLogin.get(namespace) !== login)
+      this.#injectedLogin.set(namespace, login);
     const now = this.#clock.wallClock();
     if (isServed(facts) || (initState.kind === 'running' && initState.sidecarStarted)) {
       // Of a login that this controller hasn't followed, it knows only the earliest possible time.
-      raise(this.#acceptedAt, login, this.#mustLogIn.delete(uid) ? now : createdAt);
+      const at = this.#mustLogIn.delete(uid) ? now : createdAt;
+      if (isInjected) this.#noteAcceptance(namespace, login, at);
+      else raise(this.#acceptedAt, `${namespace} ${login}`, at);
       return;
     }
     if (blocksApp) this.#mustLogIn.add(uid);
@@ -61,19 +77,35 @@ export class Logins {
   }
 
   /** Whether the latest evidence says that this pod's replacement couldn't log in. */
-  isRefused({ owner, login }: Replica): boolean {
+  isRefused({ owner: { namespace }, login: own, missed }: Replica): boolean {
+    const login = missed ? this.#injectedLogin.get(namespace) : own;
     if (login === undefined) return false;
-    const acceptedAt = this.#acceptedAt.get(login) ?? 0;
-    return [owner.namespace, ALL_NAMESPACES].some(
-      (scope) => (this.#refusedAt.get(`${scope} ${login}`) ?? 0) > acceptedAt,
+    const key = `${namespace} ${login}`;
+    const refusedAt = Math.max(
+      this.#refusedAt.get(key) ?? 0,
+      this.#lastRefusal.get(login)?.at ?? 0,
     );
+    return (
+      refusedAt > Math.max(this.#acceptedAt.get(key) ?? 0, this.#lastAcceptedAt.get(login) ?? 0)
+    );
+  }
+
+  #noteAcceptance(namespace: string, login: string, at: number): void {
+    raise(this.#lastAcceptedAt, login, at);
+    const refusal = this.#lastRefusal.get(login);
+    if (refusal === undefined || refusal.at > at) return;
+    this.#lastRefusal.delete(login);
+    if (refusal.namespace !== namespace) this.#contradictedAt.set(refusal.namespace, at);
   }
 
   #noteRefusal({ uid, namespace, ourContainer }: PodFacts, at: number): void {
     if (ourContainer?.login === undefined) return;
+    const { login, isInjected } = ourContainer;
     this.#mustLogIn.add(uid);
-    const scope = ourContainer.isInjected ? ALL_NAMESPACES : namespace;
-    raise(this.#refusedAt, `${scope} ${ourContainer.login}`, at);
+    raise(this.#refusedAt, `${namespace} ${login}`, at);
+    const isTrusted = isInjected && (this.#contradictedAt.get(namespace) ?? 0) + DOUBT_MS <= at;
+    if (isTrusted && at > (this.#lastRefusal.get(login)?.at ?? 0))
+      this.#lastRefusal.set(login, { namespace, at });
   }
 }
 

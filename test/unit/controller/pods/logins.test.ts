@@ -74,3 +74,18 @@ test('a failed Job counts only until a newer pod has started, in whichever order
     [true, false, false],
   );
 });
+
+test("a namespace can't go on holding up the others once one of them has logged in", () => {
+  const pods = aPodStore(clock);
+  const web = pod('web', { namespace: 'shop', minutesOld: 60 });
+  const after = (one: ReturnType<typeof pod>) => {
+    clock.advance(120_000);
+    pods.take({ kind: 'pod', facts: one.facts });
+    return pods.logins.isRefused(web.replica);
+  };
+  const refused = (namespace: string) => pod(namespace, { namespace, failure: UNKNOWN_KEY });
+  assert.equal(after(refused('bank')), true);
+  assert.equal(after(pod('own', { container: 'own', minutesOld: -1 })), true);
+  assert.equal(after(pod('cart', { namespace: 'cart', minutesOld: -1 })), false);
+  assert.deepEqual([after(refused('bank')), after(refused('mail'))], [false, true]);
+});
