@@ -109,5 +109,5 @@ noticedBy('simulation/turns', {}, [
   ),
   fault('waits for a slow start', '../../reconcile', 'TICK_MS, Promise.all', '1e9, Promise.all'),
   fault('waits for a slow fetch', '../../observe/fetcher', 'clock, MAX_BATCH_MS,', 'clock, 1e9,'),
-  fault('waits for a slow record', '../../act/recorder', 'WRITE_MS = 1_000', 'WRITE_MS = 1e9'),
+  fault('waits for a slow record', '../../act/recorder', 'USUAL_MS = 1_000', 'USUAL_MS = 1e9'),
 ]);

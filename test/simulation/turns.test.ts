@@ -94,3 +94,52 @@ test('a revoked lease does not count as current while the leader cannot check it
   assert.deepEqual([isRevoked, obstacle?.reason], [true, 'not-checked']);
   assert.ok(world.podNotices.every(({ reason }) => reason === 'VaultSecretStale'));
 });
+
+test('records that are slow to write and keep changing leave time for rollouts and deletions', async () => {
+  const world = new RolloutWorld(60, { heals: true });
+  world.add({ kind: 'StatefulSet', name: 'db', leaseSeconds: LIFE, secrets: [], ...ON_DELETE });
+  const web = world.add();
+  const others = Array.from({ length: 100 }, (_, at) =>
+    world.add({ name: `app${at}`, replicas: 1, secrets: ['apps/shop/other'] }),
+  );
+  await world.advanceSeconds(100);
+  world.latencyMs = ({ name }) => (name.includes('ConfigMap') ? 1_500 : 0);
+  world.kv.put(API, 'second');
+  world.kv.leases.clear();
+  for (let second = 0; second < 200; second += 1) {
+    others[second % others.length]?.deploy(`release ${second}`);
+    await world.advanceSeconds(1);
+  }
+  assert.deepEqual([world.deleted.length, web.serving()], [3, ['second', 'second', 'second']]);
+});
+
+/** Work takes time on this clock, so the leader pauses after each slice of it. */
+function withSlowWork(world: RolloutWorld): void {
+  const { now, callAt } = world.clock;
+  let workedMs = 0;
+  const { wallClock } = world.clock;
+  world.clock.now = () => now() + workedMs;
+  world.clock.callAt = (at, wake) => callAt(Math.max(at - workedMs, now() + 1), wake);
+  world.clock.wallClock = () => {
+    workedMs += 7;
+    return wallClock();
+  };
+}
+
+test('a term can end at any moment of a start, even between two slices of work', async () => {
+  for (let afterMs = 0; afterMs < 8; afterMs += 1) {
+    const world = new RolloutWorld();
+    for (let team = 0; team < 10; team += 1)
+      world.add({ namespace: `team-${team}`, replicas: 1, secrets: ['shared/key'] });
+    await world.advanceSeconds(100);
+    withSlowWork(world);
+    world.latencyMs = ({ query }) => {
+      if (query?.['dryRun'] === undefined) return 0;
+      world.clock.callAt(world.clock.now() + afterMs, world.killLeader);
+      return 5_000;
+    };
+    world.kv.put('shared/key', 'second');
+    await world.advanceSeconds(100);
+    assert.deepEqual([world.followed(), world.patches], [[], []]);
+  }
+});

@@ -95,6 +95,10 @@ export class PodStore {
     return [...(this.#workloads.get(owner.namespace)?.get(ownerKey(owner))?.all.values() ?? [])];
   }
 
+  hasReplicas(owner: Owner): boolean {
+    return this.#workloads.get(owner.namespace)?.has(ownerKey(owner)) === true;
+  }
+
   rolloutPodsIn(namespace: string): RolloutPod[] {
     const workloads = [...(this.#workloads.get(namespace)?.values() ?? [])];
     return workloads.flatMap(({ all }) => [...all.values()].filter(asksForRollout));

@@ -37,15 +37,19 @@ export class Evaluator {
 
   /** Returns the workloads that need a turn. Only those whose rollouts may start now are left in the state `due`. */
   async evaluateAndPace(signal: AbortSignal): Promise<TrackedWorkload[]> {
-    const { clock, workloads } = this.#deps;
+    const { clock, workloads, mayStop } = this.#deps;
+    // A start that ends between two slices has to count too, although the workload's status doesn't show it yet.
+    const starting = new Set(workloads.all().filter(({ isStarting }) => isStarting));
     const statuses = new Map<TrackedWorkload, WorkloadStatus>();
+    mayStop.recountRollouts();
     const evaluate = (one: TrackedWorkload) => statuses.set(one, this.#evaluate(one));
     await forEachInSlices(clock, this.#nextToEvaluate(), evaluate, signal);
     const entries = workloads
       .all()
-      .filter((one) => statuses.has(one) || one.waitsForTurn() || one.isStarting)
+      .filter((one) => statuses.has(one) || one.waitsForTurn() || starting.has(one))
       .map((workload) => {
-        const { known, isStarting } = workload;
+        const { known } = workload;
+        const isStarting = starting.has(workload);
         const status = statuses.get(workload) ?? { ...known.status, progress: { state: 'due' } };
         const { owner, facts, revisions, pods, recordedSecrets = [], blocker } = known;
         return {
@@ -68,7 +72,7 @@ export class Evaluator {
     }
     return entries
       .map(({ workload }) => workload)
-      .filter((one) => statuses.has(one) || one.isDue());
+      .filter((one) => !starting.has(one) && (statuses.has(one) || one.isDue()));
   }
 
   /** Brings one workload's status up to date, without pacing. */

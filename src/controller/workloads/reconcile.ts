@@ -108,7 +108,11 @@ export class Reconciler implements Disposable {
       this.#beginHealingIfNeeded(workload.known);
       // Pacing has already limited the rollouts, so they don't queue behind the deletions.
       const isDue = workload.isDue();
-      if (isDue || !healings?.of(owner)) turns.push(this.#takeTurn(owner, signal, isDue));
+      if (!isDue && healings?.of(owner)) return;
+      const turn = this.#takeTurn(owner, signal, isDue);
+      // If the term ends between two slices, nothing else waits for this turn.
+      turn.catch(() => {});
+      turns.push(turn);
     };
     await forEachInSlices(clock, evaluated, takeTurn, signal);
     await waitAtMost(clock, TICK_MS, Promise.all(turns), signal);
@@ -138,10 +142,11 @@ export class Reconciler implements Disposable {
     const { clock, healings, settings } = this.#deps;
     const key = ownerKey(owner);
     const workload = this.#workloads.get(owner);
+    if (this.#inTurn.has(key)) return;
     // The record gives a replacement its versions, so it is written first.
-    if (this.#inTurn.has(key) || this.#recorder.isWriting(owner.namespace)) return;
+    const mayAct = workload === undefined || !this.#recorder.isBusy(owner.namespace);
     this.#inTurn.add(key);
-    if (workload && isDue) {
+    if (workload && isDue && mayAct) {
       await this.#starter.start(workload, signal);
       this.#beginHealingIfNeeded(workload.known);
     }
@@ -149,7 +154,7 @@ export class Reconciler implements Disposable {
 
     const healing = healings?.of(owner);
     const turn = { workload, mayStop: this.#mayStop, signal };
-    const hasNewHold = healing !== undefined && (await healing.step(turn));
+    const hasNewHold = mayAct && healing !== undefined && (await healing.step(turn));
 
     this.#inTurn.delete(key);
     if (workload === undefined) return;

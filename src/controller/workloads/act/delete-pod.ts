@@ -83,6 +83,8 @@ export class Healing {
   /** A replacement lacked our init container. */
   #isMissedAgain = false;
   #hasWork = true;
+  /** The UIDs of the obsolete pods, each of which needs the current advice once. */
+  #obsolete: string[] = [];
 
   constructor(deps: HealingDeps, owner: Owner) {
     this.#deps = deps;
@@ -154,15 +156,21 @@ export class Healing {
 
   #holds(): unknown[] {
     const holds = Array.from(this.#waits, ([queue, { hold }]) => [queue, hold]);
-    return [holds, this.#onTaintedNodes.size, this.facts?.canSurge];
+    return [holds, this.#onTaintedNodes.size, this.facts?.canSurge, this.#obsolete];
   }
 
   async #tryEach(candidates: readonly Candidate[], turn: Turn): Promise<Map<string, Wait>> {
     const { clock } = this.#deps;
     const waits = new Map<string, Wait>();
+    let hasActed = false;
     for (const candidate of candidates) {
       const queue = queueOf(candidate);
       const earlier = this.#waits.get(queue);
+      if (hasActed) {
+        // Until the next turn has looked at this queue, its pods keep their warnings.
+        if (earlier) waits.set(queue, { ...earlier, retryAt: 0 });
+        continue;
+      }
       if (earlier && this.#stillWaits(candidate, earlier, turn)) {
         waits.set(queue, earlier);
         continue;
@@ -170,7 +178,8 @@ export class Healing {
       // A missed pod becomes a candidate only once the admission policy would serve its replacement.
       const limits = candidate.cause === 'missed' ? { lacksPolicy: false } : {};
       const hold = await this.#attempt(candidate, limits, turn);
-      if (hold === undefined) break;
+      hasActed = hold === undefined;
+      if (hold === undefined) continue;
       const isNewObstacle = !isExpected(hold) && hold.reason !== earlier?.hold.reason;
       if (candidate.cause === 'correction' && isNewObstacle)
         reportKeptFailure(this.#deps, candidate.pod, hold);
@@ -192,6 +201,7 @@ export class Healing {
     const all = this.#all().flatMap(
       (pod) => candidateOf(pod, plans, obsoletePods.found().has(pod.uid), now) ?? [],
     );
+    this.#obsolete = all.filter(({ cause }) => cause === 'obsolete').map(({ pod }) => pod.uid);
     const { deadlines, status } = workload?.known ?? {};
     this.#hasWork = all.length > 0 || Boolean(deadlines?.size || status?.correction);
     const isPassedOver = ({ pod }: Candidate) =>

@@ -61,7 +61,7 @@ export class Healings {
     const healing = replica && this.of(replica.owner);
     if (replica === undefined || healing === undefined) return;
     healing.noteGone(replica.uid);
-    if (this.#deps.pods.replicasOf(replica.owner).length === 0 && !healing.awaitsReplacement())
+    if (!this.#deps.pods.hasReplicas(replica.owner) && !healing.awaitsReplacement())
       this.#all.delete(ownerKey(replica.owner));
   }
 }

@@ -46,6 +46,8 @@ interface Subject {
 
 export class MayStop {
   readonly #deps: MayStopDeps;
+  /** The shares of the rollouts under way, by namespace. The account has those that have started since they were counted. */
+  readonly #rollouts = new Map<string, Share[]>();
 
   constructor(deps: MayStopDeps) {
     this.#deps = deps;
@@ -61,11 +63,23 @@ export class MayStop {
   /** Returns the budgets as they are for this workload, while the leader stops pods of others. */
   balance(budgets: readonly Budget[], owner: Owner): readonly Budget[] {
     if (budgets.length === 0) return budgets;
-    const { account, workloads, clock } = this.#deps;
-    // The cluster shows the rollouts that are under way, so a new leader knows them too.
-    const neighbours = workloads.inNamespace(owner.namespace).map(({ known }) => known);
-    const rollouts = neighbours.filter((one) => holdsShare(one, clock.wallClock())).map(shareOf);
-    return account.balance(budgets, owner, rollouts);
+    const rollouts = this.#rollouts.getOrInsertComputed(owner.namespace, () =>
+      this.#sharesIn(owner.namespace),
+    );
+    return this.#deps.account.balance(budgets, owner, rollouts);
+  }
+
+  /** Call this once in each tick. */
+  recountRollouts(): void {
+    this.#rollouts.clear();
+  }
+
+  /** The cluster shows the rollouts that are under way, so a new leader knows them too. */
+  #sharesIn(namespace: string): Share[] {
+    const { workloads, clock } = this.#deps;
+    const now = clock.wallClock();
+    const neighbours = workloads.inNamespace(namespace).map(({ known }) => known);
+    return neighbours.filter((one) => holdsShare(one, now)).map(shareOf);
   }
 
   /** @throws KubeError; the signal's reason */

@@ -20,8 +20,8 @@ const RECORD_LIFE_MS = 24 * 3_600_000;
 /** The records are listed again this often, to notice one that someone has edited or deleted. See also `#isListDue`. */
 const LIST_EVERY_MS = 300_000;
 const MAX_WRITES_PER_TICK = 5;
-/** A slower write goes on by itself, and holds up only its own namespace. */
-const USUAL_WRITE_MS = 1_000;
+/** A slower request goes on by itself. A write holds up only its own namespace, which then gets a pause for its turns. */
+const USUAL_MS = 1_000;
 const RETRY_MS = 5_000;
 
 /**
@@ -35,6 +35,7 @@ export class Recorder {
   /** The namespaces whose record may be out of date, and when to write it (ms, monotonic). */
   readonly #pending = new Map<string, number>();
   readonly #writing = new Set<string>();
+  #isListing = false;
   #listedAt = -Infinity;
 
   constructor(deps: TermDeps) {
@@ -48,7 +49,6 @@ export class Recorder {
    */
   async load(signal: AbortSignal): Promise<ReadonlyMap<string, RevisionRecord> | undefined> {
     const { kube, clock, logger, settings } = this.#deps;
-    this.#listedAt = clock.now();
     let records = new Map<string, RevisionRecord>();
     try {
       records = await listRecords(
@@ -64,6 +64,8 @@ export class Recorder {
         { error },
         `cannot read the recorded revisions, so a version that was held back may roll out again: ${detail}`,
       );
+    } finally {
+      this.#listedAt = clock.now();
     }
     this.#stored = new Map();
     const remember = ([namespace, { workloads, expiresAt }]: [string, RevisionRecord]) => {
@@ -85,10 +87,12 @@ export class Recorder {
   async save(tracked: TrackedWorkloads, signal: AbortSignal): Promise<void> {
     const { clock, term } = this.#deps;
     const now = clock.now();
-    if (this.#isListDue(tracked, now)) await this.#compareWithCluster(tracked, signal);
+    if (this.#isListDue(tracked, now))
+      await waitAtMost(clock, USUAL_MS, this.#compareWithCluster(tracked, signal), signal);
+    if (this.#isListing) return;
     const outdated = new Map<string, string[]>();
     const compare = ([namespace, writeAt]: [string, number]) => {
-      if (writeAt > now || this.isWriting(namespace) || outdated.size === MAX_WRITES_PER_TICK)
+      if (writeAt > now || this.#writing.has(namespace) || outdated.size === MAX_WRITES_PER_TICK)
         return;
       const lines = fittingLines(tracked.inNamespace(namespace));
       if (this.#isStored(namespace, lines)) this.#pending.delete(namespace);
@@ -100,17 +104,20 @@ export class Recorder {
       this.#writing.add(namespace);
       await this.#write(namespace, lines, tracked.inNamespace(namespace), signal);
       this.#writing.delete(namespace);
+      if (clock.now() - now < USUAL_MS) return;
+      const writeAt = Math.max(this.#pending.get(namespace) ?? 0, clock.now() + RETRY_MS);
+      this.#pending.set(namespace, writeAt);
     });
-    await waitAtMost(clock, USUAL_WRITE_MS, Promise.all(writes), signal);
+    await waitAtMost(clock, USUAL_MS, Promise.all(writes), signal);
   }
 
-  isWriting(namespace: string): boolean {
-    return this.#writing.has(namespace);
+  isBusy(namespace: string): boolean {
+    return this.#isListing || this.#writing.has(namespace);
   }
 
   /** While pods lack the latest versions, only the record keeps those from new pods, so it is checked each interval. */
   #isListDue(tracked: TrackedWorkloads, now: number): boolean {
-    const ageMs = now - this.#listedAt;
+    const ageMs = this.#isListing ? 0 : now - this.#listedAt;
     if (ageMs >= LIST_EVERY_MS) return true;
     const needsRecord = ({ known: { status, revisions } }: TrackedWorkload) =>
       revisions.length > 1 && (status.changes.length > 0 || status.progress.state === 'stuck');
@@ -119,7 +126,10 @@ export class Recorder {
 
   async #compareWithCluster(tracked: TrackedWorkloads, signal: AbortSignal): Promise<void> {
     const written = this.#stored;
-    if (!(await this.load(signal))) return;
+    this.#isListing = true;
+    const records = await this.load(signal);
+    this.#isListing = false;
+    if (records === undefined) return;
     for (const namespace of this.#stored.keys()) this.markChanged(namespace);
     for (const namespace of tracked.namespaces()) {
       this.markChanged(namespace);
