@@ -2,6 +2,7 @@
 
 import type { Clock } from '../../shared/base/clock.ts';
 import { RecentMap } from '../../shared/kube/events/event-queue.ts';
+import type { OurContainer } from '../../shared/kube/our-container.ts';
 import { hasEnded, isServed, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { DeliveryReport } from '../delivery/reporters/delivery-report.ts';
 import type { Replica } from './replica.ts';
@@ -54,9 +55,7 @@ export class Logins {
     const now = this.#clock.wallClock();
     if (isServed(facts) || (initState.kind === 'running' && initState.sidecarStarted)) {
       // Of a login that this controller hasn't followed, it knows only the earliest possible time.
-      const at = this.#mustLogIn.delete(uid) ? now : createdAt;
-      if (isInjected) this.#noteAcceptance(namespace, login, at);
-      else raise(this.#acceptedAt, `${namespace} ${login}`, at);
+      this.#noteAcceptance(namespace, ourContainer, this.#mustLogIn.delete(uid) ? now : createdAt);
       return;
     }
     if (blocksApp) this.#mustLogIn.add(uid);
@@ -90,7 +89,8 @@ export class Logins {
     );
   }
 
-  #noteAcceptance(namespace: string, login: string, at: number): void {
+  #noteAcceptance(namespace: string, { login = '', isInjected }: OurContainer, at: number): void {
+    if (!isInjected) return raise(this.#acceptedAt, `${namespace} ${login}`, at);
     raise(this.#lastAcceptedAt, login, at);
     const refusal = this.#lastRefusal.get(login);
     if (refusal === undefined || refusal.at > at) return;
