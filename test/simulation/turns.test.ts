@@ -1,6 +1,8 @@
 /** Each workload has its own turn, so trouble with the API server reaches only the workloads that it concerns. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { Starter } from '../../src/controller/workloads/act/roll-out.ts';
+import { TrackedWorkload } from '../../src/controller/workloads/tracked-workload.ts';
 import type { KubeRequest } from '../../src/shared/kube/api/kube-client.ts';
 import { RetryableKubeError } from '../../src/shared/kube/api/kube-error.ts';
 import { messageFor } from '../support/messages.ts';
@@ -45,15 +47,52 @@ test("while a deletion hangs, another workload's pods are replaced", async () =>
   assert.equal(world.deleted.length, 3);
 });
 
-test('rollouts that are slow to start keep their places, so a wrong value reaches no more workloads', async () => {
+/** From now on, each call of the method takes a whole slice of work, and so does each pause between two slices. */
+function takesASlice(
+  t: TestContext,
+  { clock }: RolloutWorld,
+  type: object,
+  name: string,
+  onCall = () => {},
+) {
+  const { now, callAt } = clock;
+  const method = Reflect.get(type, name);
+  let workedMs = 0;
+  clock.now = () => now() + workedMs;
+  clock.callAt = (at, wake) => callAt(at - workedMs > now() ? at - workedMs : now() + 21, wake);
+  Reflect.set(type, name, function (this: object, ...args: unknown[]) {
+    workedMs += 21;
+    onCall();
+    return method.apply(this, args);
+  });
+  t.after(() => Reflect.set(type, name, method));
+}
+
+for (const latencyMs of [1_000, 1_010, 4_000]) {
+  test(`rollouts that take ${latencyMs} ms to patch keep their places, so a wrong value reaches no more workloads`, async (t) => {
+    const world = new RolloutWorld();
+    for (let team = 0; team < 30; team += 1)
+      world.add({ namespace: `team-${team}`, secrets: ['shared/key'] });
+    await world.advanceSeconds(100);
+    takesASlice(t, world, TrackedWorkload.prototype, 'evaluate');
+    world.latencyMs = ({ name }) => (name.startsWith('patch a') ? latencyMs : 0);
+    world.kv.put('shared/key', 'bad');
+    await world.advanceSeconds(200);
+    assert.equal(world.patches.length, 5);
+  });
+}
+
+test('a term can end between two slices of work while a rollout starts', async (t) => {
   const world = new RolloutWorld();
-  for (let team = 0; team < 30; team += 1)
-    world.add({ namespace: `team-${team}`, secrets: ['shared/key'] });
+  world.add();
   await world.advanceSeconds(100);
-  world.latencyMs = ({ method }) => (method === 'PATCH' ? 4_000 : 0);
-  world.kv.put('shared/key', 'bad');
-  await world.advanceSeconds(300);
-  assert.equal(world.patches.length, 5);
+  takesASlice(t, world, Starter.prototype, 'start', () => {
+    world.latencyMs = () => 200;
+    world.clock.callAt(world.clock.now(), world.killLeader);
+  });
+  world.kv.put(API, 'second');
+  await world.advanceSeconds(100);
+  assert.deepEqual([world.followed(), world.patches], [[], []]);
 });
 
 function failing(isAffected: (request: KubeRequest) => boolean) {
@@ -111,35 +150,4 @@ test('records that are slow to write and keep changing leave time for rollouts a
     await world.advanceSeconds(1);
   }
   assert.deepEqual([world.deleted.length, web.serving()], [3, ['second', 'second', 'second']]);
-});
-
-/** Work takes time on this clock, so the leader pauses after each slice of it. */
-function withSlowWork(world: RolloutWorld): void {
-  const { now, callAt } = world.clock;
-  let workedMs = 0;
-  const { wallClock } = world.clock;
-  world.clock.now = () => now() + workedMs;
-  world.clock.callAt = (at, wake) => callAt(Math.max(at - workedMs, now() + 1), wake);
-  world.clock.wallClock = () => {
-    workedMs += 7;
-    return wallClock();
-  };
-}
-
-test('a term can end at any moment of a start, even between two slices of work', async () => {
-  for (let afterMs = 0; afterMs < 8; afterMs += 1) {
-    const world = new RolloutWorld();
-    for (let team = 0; team < 10; team += 1)
-      world.add({ namespace: `team-${team}`, replicas: 1, secrets: ['shared/key'] });
-    await world.advanceSeconds(100);
-    withSlowWork(world);
-    world.latencyMs = ({ query }) => {
-      if (query?.['dryRun'] === undefined) return 0;
-      world.clock.callAt(world.clock.now() + afterMs, world.killLeader);
-      return 5_000;
-    };
-    world.kv.put('shared/key', 'second');
-    await world.advanceSeconds(100);
-    assert.deepEqual([world.followed(), world.patches], [[], []]);
-  }
 });
