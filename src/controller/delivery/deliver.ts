@@ -118,7 +118,7 @@ async function attempt(
   if (limitMs > 0)
     return { ms: limitMs, symptom: { reason: 'mint-limit', ...(after && { after }) } };
 
-  const turnOrReason = await queue.waitForTurn(delivery, next.kind, (problem) =>
+  const turnOrReason = await queue.waitForTurn(delivery, (problem) =>
     reports.waiting(delivery, problem),
   );
   if (turnOrReason === 'interrupted') return undefined;

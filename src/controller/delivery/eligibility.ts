@@ -17,8 +17,7 @@ import type {
   RefusalDetails,
   RuleMismatch,
 } from '../../shared/wire/problems/starting/refusals.ts';
-import type { StartReason } from '../../shared/wire/problems/starting-pods.ts';
-import { severityOf } from '../../shared/wire/problems/starting-pods.ts';
+import { type StartReason, severityOf } from '../../shared/wire/problems/starting-pods.ts';
 import { DEFAULT_INIT_PORT } from '../../shared/wire/push.ts';
 import type { Role } from '../../shared/wire/role.ts';
 import { parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';

@@ -2,8 +2,15 @@ import type { InitFailure } from '../../shared/kube/init-facts.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
 import type { Ineligible } from './eligibility.ts';
-import { mayLogInAt, type RejectedLogins, withRejectedLogin } from './queue/limits.ts';
 import type { ProblemReport } from './reporters/delivery-report.ts';
+
+/**
+ * Vault's user lockout locks an AppRole after five rejected logins, unless 15 minutes pass between two of them. The
+ * controller stops earlier, so that a pod with the role_id of another AppRole cannot lock that role.
+ */
+const MAX_REJECTED_LOGINS = 3;
+const LOCKOUT_WINDOW_MS = 15 * 60_000;
+const LOCKOUT_MARGIN_MS = 60_000;
 
 /** This leader's last report on why a pod waits, and its time (ms, monotonic). */
 interface Warning {
@@ -22,7 +29,9 @@ export class KnownPod<Delivery> {
   #obsolete: Ineligible | undefined;
   #warning: Warning | undefined;
   #reportedFailure: InitFailure | undefined;
-  #rejectedLogins: RejectedLogins | undefined;
+  /** How many logins Vault has rejected, each within the lockout window of the one before. */
+  #rejectedLogins = 0;
+  #lastRejectedAt = 0;
   #lastFailedPush: Symptom | undefined;
   #isFollowed = false;
 
@@ -112,12 +121,15 @@ export class KnownPod<Delivery> {
   }
 
   recordRejectedLogin(now: number): void {
-    this.#rejectedLogins = withRejectedLogin(this.#rejectedLogins, now);
+    if (now - this.#lastRejectedAt > LOCKOUT_WINDOW_MS) this.#rejectedLogins = 0;
+    this.#rejectedLogins += 1;
+    this.#lastRejectedAt = now;
   }
 
   /** The earliest time (ms, monotonic) at which another login does not risk locking the role. */
   mayLogInAt(now: number): number {
-    return mayLogInAt(this.#rejectedLogins, now);
+    if (this.#rejectedLogins < MAX_REJECTED_LOGINS) return now;
+    return Math.max(now, this.#lastRejectedAt + LOCKOUT_WINDOW_MS + LOCKOUT_MARGIN_MS);
   }
 
   /** Returns true only the first time, because `followWait` runs for as long as the pod is known. */

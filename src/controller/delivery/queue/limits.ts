@@ -43,34 +43,6 @@ export class FairSemaphore {
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-
-/** A series of logins that Vault has rejected, with at most 15 minutes between one and the next. */
-export interface RejectedLogins {
-  readonly count: number;
-  readonly lastAt: number;
-}
-
-/**
- * Vault's user lockout locks an AppRole after five rejected logins, unless 15 minutes pass between two of them. The
- * controller stops earlier, so that a pod with the role_id of another AppRole cannot lock that role.
- */
-const MAX_REJECTED_LOGINS = 3;
-const LOCKOUT_WINDOW_MS = 15 * MINUTE_MS;
-
-export function withRejectedLogin(
-  previous: RejectedLogins | undefined,
-  now: number,
-): RejectedLogins {
-  const continuesSeries = previous !== undefined && now - previous.lastAt <= LOCKOUT_WINDOW_MS;
-  return { count: continuesSeries ? previous.count + 1 : 1, lastAt: now };
-}
-
-/** Returns the earliest time (ms, monotonic) at which the pod may log in again, which is `now` or later. */
-export function mayLogInAt(rejected: RejectedLogins | undefined, now: number): number {
-  if (rejected === undefined || rejected.count < MAX_REJECTED_LOGINS) return now;
-  return Math.max(now, rejected.lastAt + LOCKOUT_WINDOW_MS + MINUTE_MS);
-}
-
 const MAX_MINTS_PER_MINUTE = 6;
 const MAX_MINTS_PER_HOUR = 30;
 

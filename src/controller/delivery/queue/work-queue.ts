@@ -74,16 +74,16 @@ export class WorkQueue {
   }
 
   /**
-   * Resolves when the pod may begin the task. Turns are given only while this controller is the leader.
+   * Resolves when the pod may begin its next task. Turns are given only while this controller is the leader.
    * @param onMintProblem called whenever a problem with Vault or with the pod's role keeps a mint waiting in the queue
    */
   waitForTurn(
     delivery: Delivery,
-    task: Task,
     onMintProblem: QueuedTask['onMintProblem'],
   ): Promise<Turn | NoTurn> {
     const { pod, target } = delivery;
     const { namespace, uid } = pod.facts;
+    const task = delivery.next.kind;
     const queue = task === 'mint' ? this.mints : this.#pushesAndProbes;
     return new Promise((resolve) => {
       const queued = {

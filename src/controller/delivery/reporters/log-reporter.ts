@@ -36,11 +36,8 @@ function logPodReport(
     case 'waiting': {
       const { symptom } = report;
       if (isNormalAtStart(symptom.reason)) return logger.info(fields, words(report).message);
-      return warn(
-        logger,
-        { ...fields, reason: 'text' in symptom ? 'answered' : symptom.reason },
-        words(report),
-      );
+      const reason = 'text' in symptom ? 'answered' : symptom.reason;
+      return warn(logger, { ...fields, reason }, words(report));
     }
     case 'minted':
       // Vault's audit log names a pod only by its address, unless `vault.secretIdMetadata` is set.
@@ -92,11 +89,8 @@ function logVaultReport(
   switch (report.kind) {
     case 'role-problem': {
       const { problem, retryInMs } = report;
-      return warn(
-        logger,
-        { role: qualifiedName(problem.role), retryInMs },
-        explain(problem, { setup }),
-      );
+      const role = qualifiedName(problem.role);
+      return warn(logger, { role, retryInMs }, explain(problem, { setup }));
     }
     case 'role-accepted':
       return logger.info({ role: qualifiedName(report.role) }, 'Vault accepts the role');

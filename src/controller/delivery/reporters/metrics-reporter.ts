@@ -3,8 +3,7 @@ import { forEachInSlices } from '../../../shared/base/time-slices.ts';
 import { namespaceLabeler } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { DeliveryStep, Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { INTERCEPTIONS } from '../../../shared/wire/problems/starting/delays.ts';
-import type { Symptom } from '../../../shared/wire/problems/starting-pods.ts';
-import { ownerOf } from '../../../shared/wire/problems/starting-pods.ts';
+import { ownerOf, type Symptom } from '../../../shared/wire/problems/starting-pods.ts';
 import type { Role } from '../../../shared/wire/role.ts';
 import { FAILURE_REASONS } from '../../../shared/wire/termination.ts';
 import { lacksContainer, severityAt, symptomOf } from '../classify.ts';
@@ -73,9 +72,8 @@ function count(metrics: DeliveryMetrics, clock: Clock, report: DeliveryReport): 
     case 'delivered':
       return observeDurations(metrics, clock, report);
     case 'ineligible':
-      return report.lacksContainer && !report.isUpdate
-        ? metrics.missingContainers.inc()
-        : undefined;
+      if (report.lacksContainer && !report.isUpdate) metrics.missingContainers.inc();
+      return;
     case 'init-failed':
       return metrics.initFailures.inc({ reason: report.failure.reason });
     case 'interception':

@@ -3,8 +3,7 @@ import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { inSentences } from '../../../shared/base/explanation.ts';
 import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
 import type { ConnectionFailure } from '../../../shared/wire/problems/starting/delays.ts';
-import type { Symptom } from '../../../shared/wire/problems/starting-pods.ts';
-import { explain } from '../../../shared/wire/problems/starting-pods.ts';
+import { explain, type Symptom } from '../../../shared/wire/problems/starting-pods.ts';
 import { type Delivery, type LeadershipGuard, podRef } from '../delivery.ts';
 import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
 import type { KnownPod } from '../known-pod.ts';
@@ -49,10 +48,7 @@ const EVENT_QUEUE_LENGTH = 1_000;
  * once.
  */
 export class PodReports {
-  readonly #report: (report: DeliveryReport) => void;
-  readonly #clock: Clock;
-  readonly #deps: ReportDeps;
-  readonly #confirmLead: () => boolean;
+  readonly #deps: ReportDeps & LeadershipGuard;
   #leadingSince = 0;
   /**
    * On a standby, these are the pods that the leader has served, each with the time by which the leader should have
@@ -61,21 +57,18 @@ export class PodReports {
   readonly #servedByLeader: { readonly report: ServedReport; readonly dueAt: number }[] = [];
 
   constructor(deps: ReportDeps & LeadershipGuard) {
-    this.#report = deps.report;
-    this.#clock = deps.clock;
     this.#deps = deps;
-    this.#confirmLead = deps.confirmLead;
   }
 
   /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
   takeOver(pods: ReadonlyMap<string, KnownPod<Delivery>>): void {
-    this.#leadingSince = this.#clock.now();
+    this.#leadingSince = this.#deps.clock.now();
     for (const pod of pods.values()) pod.resetWarnings();
-    this.#clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
+    this.#deps.clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
   }
 
   #catchUp(pods: ReadonlyMap<string, KnownPod<Delivery>>): void {
-    if (!this.#confirmLead()) return;
+    if (!this.#deps.confirmLead()) return;
     for (const pod of pods.values()) {
       this.initFailed(pod, false);
       if (pod.ineligible && !isNormalAtStart(pod.ineligible.reason)) this.ineligible(pod);
@@ -85,15 +78,16 @@ export class PodReports {
     }
     for (const { report, dueAt } of this.#servedByLeader.splice(0).reverse()) {
       const isWaitingAgain = pods.has(report.pod.uid);
-      if (!isWaitingAgain && dueAt + MAX_TAKEOVER_MS > this.#leadingSince) this.#report(report);
+      if (!isWaitingAgain && dueAt + MAX_TAKEOVER_MS > this.#leadingSince)
+        this.#deps.report(report);
     }
   }
 
   ineligible(pod: KnownPod<Delivery>): void {
     const { facts, ineligible } = pod;
-    if (!this.#confirmLead() || ineligible === undefined) return;
+    if (!this.#deps.confirmLead() || ineligible === undefined) return;
     if (isNormalAtStart(ineligible.reason))
-      return this.#report({ ...ineligible, pod: podRef(facts) });
+      return this.#deps.report({ ...ineligible, pod: podRef(facts) });
     if (ineligible.cause === undefined)
       return this.#warn(pod, { ...ineligible, pod: podRef(facts) });
     void this.#followCause(pod, ineligible);
@@ -108,7 +102,7 @@ export class PodReports {
     const healing = this.#deps.remedies?.get(pod.facts.uid);
     if (earlier && String(healing) === String(earlier.healing)) return this.repeatIfDue(pod);
     pod.markObsolete({ ...why, healing });
-    if (this.#confirmLead()) this.#warn(pod, { ...why, healing, pod: podRef(pod.facts) });
+    if (this.#deps.confirmLead()) this.#warn(pod, { ...why, healing, pod: podRef(pod.facts) });
   }
 
   /** Keeps the warning about a pod without our init container true, while policies are installed and removed. */
@@ -116,7 +110,7 @@ export class PodReports {
     const leadingSince = this.#leadingSince;
     let current = first;
     const isMine = () =>
-      pod.ineligible === current && this.#confirmLead() && this.#leadingSince === leadingSince;
+      pod.ineligible === current && this.#deps.confirmLead() && this.#leadingSince === leadingSince;
     do {
       const found = await withCause(first, pod.facts, this.#deps.policy);
       // A short Job may have ended by the time the cause is known. Its pod still gets the Event.
@@ -131,7 +125,7 @@ export class PodReports {
         this.#warn(pod, { ...current, pod: podRef(pod.facts) }, !isFirst);
       }
       this.repeatIfDue(pod);
-      await pause(this.#clock, RECHECK_CAUSE_MS);
+      await pause(this.#deps.clock, RECHECK_CAUSE_MS);
     } while (isMine() && !pod.isForgotten);
   }
 
@@ -140,9 +134,9 @@ export class PodReports {
    * change of it or of its remedy, so that the newest warning is the true one.
    */
   waiting(delivery: Delivery, symptom: Symptom): void {
-    if (!this.#confirmLead()) return;
+    if (!this.#deps.confirmLead()) return;
     if (symptom.reason === 'not-listening') {
-      if (!isSilentTooLong(delivery, symptom, this.#clock.now())) return;
+      if (!isSilentTooLong(delivery, symptom, this.#deps.clock.now())) return;
       // A container that has its credential and then stops listening has exited, and the kubelet has yet to report that.
       if (delivery.isUnconfirmed) return;
     }
@@ -157,25 +151,25 @@ export class PodReports {
     const report = { kind: 'init-waiting', pod: podRef(pod.facts), failure } as const;
     const textOf = (one: ProblemReport) => inSentences(explain(symptomIn(one), one));
     const isNews = !pod.warning || textOf(pod.warning.report) !== textOf(report);
-    if (this.#confirmLead() && isNews) this.#warn(pod, report);
+    if (this.#deps.confirmLead() && isNews) this.#warn(pod, report);
   }
 
   waitEnded({ facts }: KnownPod<Delivery>): void {
-    this.#report({ kind: 'wait-ended', pod: podRef(facts) });
+    this.#deps.report({ kind: 'wait-ended', pod: podRef(facts) });
   }
 
   /** Repeats the warning of a pod that still waits, before Kubernetes deletes its Event. */
   repeatIfDue(pod: KnownPod<Delivery>): void {
     const { warning } = pod;
-    if (warning && this.#clock.now() >= warning.at + REPEAT_MS && this.#confirmLead())
+    if (warning && this.#deps.clock.now() >= warning.at + REPEAT_MS && this.#deps.confirmLead())
       this.#warn(pod, warning.report, true);
   }
 
   #warn(pod: KnownPod<Delivery>, report: ProblemReport, isUpdate = false): void {
     const isObsolescence = report.kind === 'ineligible' && report.reason === pod.obsolete?.reason;
     if (pod.obsolete && !isObsolescence) return;
-    pod.recordWarning(report, this.#clock.now());
-    this.#report(isUpdate && report.kind === 'ineligible' ? { ...report, isUpdate } : report);
+    pod.recordWarning(report, this.#deps.clock.now());
+    this.#deps.report(isUpdate && report.kind === 'ineligible' ? { ...report, isUpdate } : report);
   }
 
   /**
@@ -185,7 +179,7 @@ export class PodReports {
    */
   initFailed(pod: KnownPod<Delivery>, hasAnswered: boolean): void {
     const { failure, initState } = pod.facts;
-    if (!this.#confirmLead() || failure === undefined) return;
+    if (!this.#deps.confirmLead() || failure === undefined) return;
     // The status keeps the last failure after a later run has succeeded.
     if (initState.kind === 'running' && initState.sidecarStarted) return;
     // A timeout is only the result of the problem that the pod was last warned of, and would hide that warning.
@@ -194,7 +188,7 @@ export class PodReports {
       pod.obsolete !== undefined ||
       (failure.reason === 'no-credential' && pod.warning !== undefined);
     if (!pod.recordFailure(failure, !isReported)) return;
-    this.#report({ kind: 'init-failed', pod: podRef(pod.facts), failure, isReported });
+    this.#deps.report({ kind: 'init-failed', pod: podRef(pod.facts), failure, isReported });
   }
 
   /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */
@@ -202,12 +196,13 @@ export class PodReports {
     const { pod, target, step, podAndRole, isUnconfirmed } = delivery;
     // A standby reports only the containers to which it has pushed. The leader reports the others.
     const hasPushed = step.kind === 'sent' || step.kind === 'connecting' || isUnconfirmed;
-    if (!this.#confirmLead() && !hasPushed) return;
+    if (!this.#deps.confirmLead() && !hasPushed) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
     const isResult = exitCode === EXIT_BY_SIGTERM || pod.obsolete;
     const reported = isResult && pod.warning && { isReported: true as const };
-    if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode, ...reported });
+    if (!isExplained)
+      this.#deps.report({ kind: 'not-finished', ...podAndRole, exitCode, ...reported });
     // A status that is only late is no sign of an interception, because a busy kubelet can take minutes.
     if (exitCode === undefined) return;
     // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
@@ -225,12 +220,12 @@ export class PodReports {
     if (token === undefined) return;
     const { podAndRole } = delivery;
     const certainty = 'delivered-but-not-seen-to-finish';
-    this.#report({ kind: 'interception', certainty, ...podAndRole, accessor: token.accessor });
+    this.#deps.report({ kind: 'interception', certainty, ...podAndRole, accessor: token.accessor });
   }
 
   succeeded(delivery: Delivery): void {
     const { podAndRole, accessor, target, times, seenAt } = delivery;
-    const now = this.#clock.now();
+    const now = this.#deps.clock.now();
     const served: ServedReport = {
       kind: 'delivered-by-another',
       ...podAndRole,
@@ -238,9 +233,9 @@ export class PodReports {
     };
     if (times.pushed === undefined) return this.#servedByAnother(delivery, served, now);
     // The time that a pod has waited for a secret says nothing about the speed of deliveries.
-    if (delivery.step.kind === 'given-up') return this.#report(served);
+    if (delivery.step.kind === 'given-up') return this.#deps.report(served);
     const delivered = now - seenAt;
-    this.#report({ ...served, kind: 'delivered', accessor, times: { ...times, delivered } });
+    this.#deps.report({ ...served, kind: 'delivered', accessor, times: { ...times, delivered } });
   }
 
   /**
@@ -250,11 +245,11 @@ export class PodReports {
   #servedByAnother(delivery: Delivery, report: ServedReport, now: number): void {
     const { seenAt, hasReported, hadNoCredential } = delivery;
     if (!hadNoCredential && !hasReported) return;
-    const isLeading = this.#confirmLead();
+    const isLeading = this.#deps.confirmLead();
     // The init container had no credential when the delivery began. If this controller has led ever since, no other one
     // can have pushed, so the container has succeeded without any push.
     if (hadNoCredential && isLeading && seenAt > this.#leadingSince + MAX_TAKEOVER_MS) return;
-    if (isLeading || hasReported) return this.#report(report);
+    if (isLeading || hasReported) return this.#deps.report(report);
     // Estimate when the leader will have written this Event, given that it writes its queued Events one by one.
     const served = this.#servedByLeader;
     const nextWriteAt = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;
