@@ -3,7 +3,7 @@
  * paths and names, so the request and the response are encrypted with a key that the leader puts into its Lease.
  * RBAC thus decides who can ask (docs/adr/0041-doctor-asks-the-controllers.md).
  */
-import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, hash, randomBytes } from 'node:crypto';
 import { type GetTextOptions, getText } from '../../shared/base/get-text.ts';
 import { plainTextAnswer, type Routes } from '../../shared/telemetry/http-server.ts';
 import type { ReadStatus } from './server.ts';
@@ -80,5 +80,5 @@ function decrypt(key: string, message: string, context: string): string | undefi
 
 /** People can edit the Lease, so the key can have any length. */
 function bytesOf(key: string): Buffer {
-  return createHash('sha256').update(key).digest();
+  return hash('sha256', key, 'buffer');
 }

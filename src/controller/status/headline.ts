@@ -1,11 +1,11 @@
 /** The lines at the top of the page and of the terminal. */
 
-import { commandsIn, type Remedy } from '../../shared/base/advice.ts';
+import type { Remedy } from '../../shared/base/advice.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { capitalized } from '../../shared/base/explanation.ts';
 import { between, type Summary } from './describe.ts';
 import { listProblems, VAULT_CHECK, vaultOutage } from './problems.ts';
-import { isOfLeader, type ProblemText, type Status, timeText } from './status.ts';
+import { isOfLeader, remedyFields, type Status, timeText } from './status.ts';
 
 /** An update takes up to three seconds if a controller is slow. Older data is no longer shown as current. */
 export const CURRENT_FOR_MS = 5_000;
@@ -39,7 +39,7 @@ export const NO_ANSWER_YET: Headline = {
 /** This is a problem and not a warning, because no new pod gets its credential if the controllers are down. */
 export function noControllerResponds(error: unknown, remedy: Remedy): Headline {
   const message = 'No controller responds';
-  return { severity: 'problem', message, ...inFields(remedy), details: messageOf(error) };
+  return { severity: 'problem', message, ...remedyFields(remedy), details: messageOf(error) };
 }
 
 /** The one thing to know first. */
@@ -72,16 +72,12 @@ function problemLines(status: Status, isFiltered: boolean): Headline[] {
   return listProblems(status, podWord(isFiltered)).map(({ severity, message, remedy, reason }) => ({
     severity,
     message: capitalized(message),
-    ...(WITHOUT_SECTION.has(reason) && inFields(remedy)),
+    ...(WITHOUT_SECTION.has(reason) && remedyFields(remedy)),
   }));
 }
 
 function podWord(isFiltered: boolean): string {
   return isFiltered ? 'matching pod' : 'pod';
-}
-
-function inFields(remedy: Remedy): Pick<ProblemText, 'remedy' | 'commands'> {
-  return { remedy: String(remedy), commands: commandsIn(remedy) };
 }
 
 /** Every age in a status counts from its `time`. */
@@ -109,17 +105,8 @@ function nothingMatches({ otherPods }: Status): Summary {
 }
 
 function listsNothing(status: Status): boolean {
-  const { waiting, expiring, stale, writers, rollouts, revisions, rotations } = status;
-  const counted = [
-    waiting,
-    status.failed,
-    expiring,
-    stale,
-    writers,
-    rollouts,
-    revisions,
-    rotations,
-  ];
+  const { waiting, failed, expiring, stale, writers, rollouts, revisions, rotations } = status;
+  const counted = [waiting, failed, expiring, stale, writers, rollouts, revisions, rotations];
   const listed = [status.otherPods?.pods, status.deliveries, status.failures];
   return !counted.some((list) => list?.count) && !listed.some((list) => list?.length);
 }

@@ -13,9 +13,9 @@ import type { Findings } from '../../../src/controller/freshness/checker.ts';
 import { registerFreshnessMetrics } from '../../../src/controller/freshness/metrics.ts';
 import { groupPods } from '../../../src/controller/status/collect/groups.ts';
 import { listRunning } from '../../../src/controller/status/collect/running.ts';
-import { listWorkloads } from '../../../src/controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../../src/controller/status/collect/writers.ts';
 import { registerRolloutMetrics } from '../../../src/controller/workloads/report/metrics.ts';
+import { problemsOf } from '../../../src/controller/workloads/report/problems.ts';
 import { createMetrics, type Metrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
 import type { Message } from '../../../tools/messages/section.ts';
 import { SECTIONS } from '../../../tools/messages/sections.ts';
@@ -293,7 +293,7 @@ test('a rollout that status lists as a problem alerts, with the namespace if its
           workloadsWithOutage: () => [],
         })),
       ),
-      ...(listWorkloads([workload])[0] ?? assert.fail()),
+      ...(problemsOf(workload)[0] ?? assert.fail()),
     })),
   );
   const problems = workloads.filter(({ severity }) => severity === 'problem');

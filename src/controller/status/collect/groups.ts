@@ -1,12 +1,11 @@
 /** Groups the problems that have the same reason and need the same remedy. */
 
-import { commandsIn } from '../../../shared/base/advice.ts';
 import {
   type Problem,
   SEVERITY_RANK,
   type Subject,
 } from '../../../shared/wire/problems/problem.ts';
-import { type PodGroup, type PodGroups, timeText } from '../status.ts';
+import { type PodGroup, type PodGroups, remedyFields, timeText } from '../status.ts';
 
 const MAX_GROUPS = 12;
 const MAX_PODS_IN_GROUP = 50;
@@ -45,9 +44,7 @@ export class PodGrouper {
     const ofPlatform = all.find(
       ({ severity, owner }) => severity === 'problem' && owner === 'platform',
     );
-    const groups = all
-      .filter((one, rank) => rank < MAX_GROUPS || one === ofPlatform)
-      .map((one) => groupOf(one.id, one, one));
+    const groups = all.filter((one, rank) => rank < MAX_GROUPS || one === ofPlatform).map(groupOf);
     return { ...this.#counts, groups, omittedGroups: all.length - groups.length };
   }
 
@@ -63,25 +60,15 @@ export function groupPods(problems: Iterable<Problem>): PodGroups {
   return grouper.result();
 }
 
-function groupOf(
-  id: string,
-  {
-    reason,
-    severity,
-    owner,
-    message,
-    remedy,
-    lacksContainer,
-  }: Problem & Pick<PodGroup, 'lacksContainer'>,
-  { count, oldest }: Members,
-): PodGroup {
+/** @param cause its texts are those of the oldest member */
+function groupOf(cause: Problem & Members & Pick<PodGroup, 'id' | 'lacksContainer'>): PodGroup {
+  const { id, reason, severity, owner, message, remedy, lacksContainer, count, oldest } = cause;
   const pods = oldest.map(({ subject: { namespace, name, role }, since }) => ({
     namespace,
     name,
     role,
     time: timeText(since),
   }));
-  const advice = { remedy: String(remedy), commands: commandsIn(remedy) };
-  const group = { id, reason, severity, owner, message, ...advice, count, pods };
+  const group = { id, reason, severity, owner, message, ...remedyFields(remedy), count, pods };
   return lacksContainer ? { ...group, lacksContainer } : group;
 }

@@ -1,15 +1,10 @@
 /** The problems of workloads that ask for rollouts, as the status shows them. */
 
-import type { Problem } from '../../../shared/wire/problems/problem.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import type { KnownWorkload } from '../../workloads/known-workload.ts';
 import { problemsOf, workloadNameOf } from '../../workloads/report/problems.ts';
 import type { PodFilter, Status } from '../status.ts';
 import { groupPods } from './groups.ts';
-
-export function listWorkloads(all: readonly KnownWorkload[], setup?: KnownSetup): Problem[] {
-  return all.flatMap((workload) => problemsOf(workload, setup));
-}
 
 /** Each change has a group of its own, and only some groups are shown, so the queue is counted separately. */
 export function groupWorkloads(
@@ -17,10 +12,9 @@ export function groupWorkloads(
   filter: PodFilter,
   setup?: KnownSetup,
 ): NonNullable<Status['rollouts']> {
-  const listed = listWorkloads(
-    all.filter((workload) => matches(workload, filter)),
-    setup,
-  );
+  const listed = all
+    .filter((workload) => matches(workload, filter))
+    .flatMap((workload) => problemsOf(workload, setup));
   const waitingForTurn = listed.filter(({ reason }) => reason === 'turn').length;
   return { ...groupPods(listed), waitingForTurn };
 }

@@ -1,5 +1,4 @@
 /** The writers of real Secrets, as the status shows them. */
-import { commandsIn } from '../../../shared/base/advice.ts';
 import { roundRobin } from '../../../shared/base/round-robin.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import { needsAction } from '../../freshness/problems.ts';
@@ -9,6 +8,7 @@ import type { Writer, WriterFindings } from '../../freshness/writers/writer-chec
 import { counted } from '../describe.ts';
 import {
   type PodFilter,
+  remedyFields,
   timeText,
   WRITER_STATES,
   type WriterProblem,
@@ -90,11 +90,6 @@ function stateOf({ absence, downSince, pods }: Writer, hasProblems: boolean): Wr
   return pods.some(({ isUnchecked }) => !isUnchecked) ? 'ready' : 'unchecked';
 }
 
-function problemOf({
-  reason,
-  secrets: entries = [],
-  message,
-  remedy,
-}: RunningProblem): WriterProblem {
-  return { reason, entries, message, remedy: String(remedy), commands: commandsIn(remedy) };
+function problemOf({ reason, secrets = [], message, remedy }: RunningProblem): WriterProblem {
+  return { reason, entries: secrets, message, ...remedyFields(remedy) };
 }

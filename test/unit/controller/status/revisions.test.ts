@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
-import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listRevisions } from '../../../../src/controller/status/collect/revisions.ts';
-import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
+import { groupWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { API, aRunningWorkload, RolloutWorld } from '../../../support/rollouts/rollout-world.ts';
 import { aStatus } from '../../../support/status.ts';
@@ -136,7 +135,7 @@ test('workloads whose remedies differ are not grouped', async () => {
   await world.advanceSeconds(30);
   for (const one of both) one.undo();
   await world.advanceSeconds(30);
-  const { groups } = groupPods(listWorkloads(world.followed()));
+  const { groups } = groupWorkloads(world.followed(), () => true);
   assert.equal(groups.length, 2);
   for (const group of groups) {
     assert.ok(group.remedy.includes(`restart ${group.pods[0]?.name} `), group.remedy);

@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { grantedVersions } from '../../../../src/controller/pods/granted-paths.ts';
-import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
-import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
+import { groupWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
 import { problemsOf } from '../../../../src/controller/workloads/report/problems.ts';
 import { reportVersions } from '../../../../src/pod/secrets/refresh/report-versions.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
@@ -239,7 +238,7 @@ test('the status lists what is stuck, outdated and rolling', async () => {
   world.kv.put(API, 'bad');
   world.kv.put('shared/db');
   await world.advanceSeconds(30);
-  const rollouts = { ...groupPods(listWorkloads(world.followed())), waitingForTurn: 0 };
+  const rollouts = groupWorkloads(world.followed(), () => true);
   const time = new Date(world.clock.wallClock()).toISOString();
   const text = renderStatus(aStatus('a', 'a', { rollouts, time }), {
     isFiltered: false,
@@ -264,7 +263,9 @@ test('the status lists what is stuck, outdated and rolling', async () => {
 test("the remedy for a path without a grant fits what manages the installation's Vault", async () => {
   const { world } = await aRunningWorkload({ secrets: ['apps/bank/key'] });
   const remedies = (setup?: KnownSetup) =>
-    listWorkloads(world.followed(), setup)
+    world
+      .followed()
+      .flatMap((workload) => problemsOf(workload, setup))
       .map(({ remedy }) => String(remedy))
       .join();
   assert.match(world.events().join(), /run kubernetes-vault apply -f access\.yaml;/);
