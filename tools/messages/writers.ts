@@ -1,10 +1,11 @@
 import type { WriterDeployment } from '../../src/controller/freshness/writers/deployments.ts';
-import { absenceOf, absenceReporter } from '../../src/controller/freshness/writers/report.ts';
 import {
+  absenceOf,
+  absenceReporter,
   explainForTeam,
   secretReporter,
   subjectOf,
-} from '../../src/controller/freshness/writers/secret-events.ts';
+} from '../../src/controller/freshness/writers/report.ts';
 import type { RunningProblem } from '../../src/shared/wire/problems/running-pods.ts';
 import { keysOf, type Message, type Section, writtenBy } from './section.ts';
 

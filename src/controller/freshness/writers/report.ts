@@ -1,11 +1,14 @@
-/** The problem of a missing writer, and its Events. */
+/** The problems of a missing writer and of a real Secret, and their Events. */
 
+import type { Ticket } from '../../../shared/base/fair-queue.ts';
 import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
 import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import type { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
+import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
+import type { PodIdentity } from '../../pods/running-pod.ts';
 import { problemReporter } from '../event-reporter.ts';
-import { found } from '../from-table.ts';
+import { found, reported } from '../from-table.ts';
 import { selectorOf, type WriterDeployment } from './deployments.ts';
 
 /** @param since milliseconds since the Unix epoch */
@@ -19,9 +22,9 @@ export function absenceOf(deployment: WriterDeployment, since: number): RunningP
 }
 
 /** The queue of Events gives turns to namespaces and roles. A writer has no role there, so its `role` is empty. */
-type Subject = WriterDeployment & { readonly role: '' };
+type WriterSubject = WriterDeployment & { readonly role: '' };
 
-export type AbsenceReporter = StandingProblems<Subject, RunningProblem>;
+export type AbsenceReporter = StandingProblems<WriterSubject, RunningProblem>;
 
 /** Reports on the Deployment when a writer goes missing and when it is back. */
 export function absenceReporter(deps: EventReporterDeps): AbsenceReporter {
@@ -31,5 +34,41 @@ export function absenceReporter(deps: EventReporterDeps): AbsenceReporter {
     objectOf: ({ uid, namespace, name }) => ({ uid, namespace, name, kind }),
     logFields: ({ namespace, name }) => ({ workload: `${namespace}/${name}`, kind }),
     recovery: ({ release }) => `the writer of the release ${release} is ready again`,
+  });
+}
+
+interface SecretSubject extends Ticket {
+  readonly kind: 'Secret';
+  readonly name: string;
+}
+
+export type SecretReporter = StandingProblems<SecretSubject, RunningProblem>;
+
+/** @param secret `NAMESPACE/NAME`, which stands in for the UID in the queues */
+export function subjectOf(secret: string): SecretSubject {
+  const [namespace = '', name = ''] = secret.split('/');
+  return { kind: 'Secret', uid: secret, namespace, name, role: '' };
+}
+
+/** @param omitted how many other Secrets of the namespace have the first problem, and get no Event */
+export function explainForTeam(
+  writer: PodIdentity,
+  secret: string,
+  problems: readonly SecretProblem[],
+  omitted: number,
+): RunningProblem[] {
+  const others = `. This kind of problem affects ${omitted} more of the namespace's Secrets`;
+  return problems.map((one, index) => {
+    const problem = reported({ ...one, secrets: [secret] }, writer, subjectOf(secret));
+    return index === 0 && omitted > 0 ? { ...problem, message: problem.message + others } : problem;
+  });
+}
+
+/** Writes no log lines, because the same problems are logged for the writer's pod. */
+export function secretReporter(deps: EventReporterDeps): SecretReporter {
+  return problemReporter(deps, {
+    maxPerSecond: REPORTS_PER_SECOND.realSecrets,
+    objectOf: (secret) => secret,
+    recovery: ({ name }) => `the Secret ${name} is up to date`,
   });
 }

@@ -25,7 +25,7 @@ import type { RunningProblem } from '../../../shared/wire/problems/running-pods.
 import { namespaceOf } from '../../../shared/wire/secret-changes.ts';
 import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
 import type { PodWithSidecar } from '../../pods/running-pod.ts';
-import { explainForTeam, type SecretReporter, secretReporter, subjectOf } from './secret-events.ts';
+import { explainForTeam, type SecretReporter, secretReporter, subjectOf } from './report.ts';
 
 export interface ServedSecretsDeps extends EventReporterDeps, Timing {
   readonly kube: Pick<KubeClient, 'json'>;

@@ -2,7 +2,7 @@
 import { roundRobin } from '../../../shared/base/round-robin.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import { needsAction } from '../../freshness/problems.ts';
-import { subjectOf } from '../../freshness/writers/secret-events.ts';
+import { subjectOf } from '../../freshness/writers/report.ts';
 import type { ServedSecret } from '../../freshness/writers/served-secrets.ts';
 import type { Writer, WriterFindings } from '../../freshness/writers/writer-checker.ts';
 import { counted } from '../describe.ts';
