@@ -14,9 +14,8 @@ import {
   ownStatus,
 } from '../../controller/status/collect/own-controller.ts';
 import { listRevisions } from '../../controller/status/collect/revisions.ts';
-import { listRotations } from '../../controller/status/collect/rotations.ts';
 import { listRunning } from '../../controller/status/collect/running.ts';
-import { groupWorkloads } from '../../controller/status/collect/workloads.ts';
+import { groupWorkloads, listRotations } from '../../controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../controller/status/collect/writers.ts';
 import { encryptedStatusRoute } from '../../controller/status/encrypted-status.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';

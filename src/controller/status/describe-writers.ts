@@ -1,7 +1,6 @@
 /** The words about writers of real Secrets that the page and the terminal share. */
 
-import { between, type Summary } from './describe.ts';
-import { type ShownList, shorten } from './describe-lists.ts';
+import { between, type ShownList, type Summary, shorten } from './describe.ts';
 import type { WriterState, WriterStatus, Writers } from './status.ts';
 
 const SUMMARIES: Readonly<Record<WriterState, Summary>> = {

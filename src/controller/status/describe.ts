@@ -4,6 +4,7 @@ import { formatDuration } from '../../shared/base/duration.ts';
 import { SEVERITY_RANK, type Severity, type Subject } from '../../shared/wire/problems/problem.ts';
 import {
   type CheckStatus,
+  type CountedList,
   type DeliveredPod,
   FAILURES_FOR_MS,
   type Failures,
@@ -154,7 +155,32 @@ export function omitted({ omittedGroups }: ShownGroups): string | undefined {
   return notShown(omittedGroups, 'cause');
 }
 
-export function notShown(count: number, noun: string): string | undefined {
+/** More healthy entries than this would bury the problems, so they are only counted. */
+const MAX_HEALTHY = 10;
+
+export interface ShownList<Entry> {
+  readonly entries: readonly Entry[];
+  /** Sentences that count the other entries. */
+  readonly notes: readonly string[];
+}
+
+/** Shortens a list that grows with the cluster. */
+export function shorten<Entry>(
+  { count, healthy }: CountedList,
+  all: readonly Entry[],
+  words: { readonly noun: string; readonly areHealthy: string },
+): ShownList<Entry> {
+  const hidden = healthy > MAX_HEALTHY ? healthy : 0;
+  const entries = all.slice(0, count - hidden);
+  const notes = [
+    notShown(count - hidden - entries.length, words.noun),
+    hidden > 0 &&
+      `${number(hidden)} ${words.noun}s ${words.areHealthy}. To see one, filter by its name.`,
+  ];
+  return { entries, notes: notes.filter((note) => typeof note === 'string') };
+}
+
+function notShown(count: number, noun: string): string | undefined {
   if (count <= 0) return undefined;
   return `${counted(count, `more ${noun}`)}: use the filter to see the rest.`;
 }

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { listOldestChecks } from '../../../../src/controller/status/collect/oldest-checks.ts';
-import { listRotations } from '../../../../src/controller/status/collect/rotations.ts';
-import { groupWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
+import {
+  groupWorkloads,
+  listRotations,
+} from '../../../../src/controller/status/collect/workloads.ts';
 import { parseFilter, type Status, timeText } from '../../../../src/controller/status/status.ts';
 import { RolloutWorld } from '../../../support/rollouts/rollout-world.ts';
 import { aStatus, NOW } from '../../../support/status.ts';
