@@ -65,7 +65,11 @@ export function failureProblem(
   symptom: Symptom,
   circumstances: Circumstances,
 ): Omit<Problem<StartReason>, 'subject' | 'since'> {
-  const cause = inWords(symptom, circumstances);
+  // Without `waits`, the remedy promises no retry.
+  const cause = inWords(
+    'waits' in symptom ? { ...symptom, waits: undefined } : symptom,
+    circumstances,
+  );
   const remedy = advise`${cause.remedy}; a failed pod never starts again, so run its Job again if needed, and delete the pod to clear this warning`;
   return { ...cause, severity: 'warning', remedy };
 }

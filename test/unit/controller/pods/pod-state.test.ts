@@ -118,6 +118,7 @@ test('a failed pod is shown with its cause, apart from those that have ended oth
   const printed = renderStatus(status, { isFiltered: true, colours: false });
   assert.match(printed, /^! 1 matching pod has failed/);
   assert.match(printed, /Failed pods\n! 1 pod: .*\n.*shop\/gone.*delete the pod.*\n.*shop\/job, /);
+  assert.doesNotMatch(printed, /will start/);
   assert.match(printed, /app has failed, but not .*\n.*old is terminating\n.*done has finished/);
 });
 

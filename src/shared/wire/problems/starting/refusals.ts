@@ -92,7 +92,7 @@ export const REFUSALS = {
       exitCode === undefined
         ? [
             `the init container "${value}" is not running`,
-            forApp`check the init containers before it, its image, and its last exit`,
+            forApp`check that the pod has been scheduled, and then the init containers before it, its image, and its last exit`,
           ]
         : [
             `the init container "${value}" has exited with code ${exitCode}, without saying why`,
