@@ -96,7 +96,8 @@ noticedBy('simulation/stopping-pods', {}, [
 ]);
 
 noticedBy('simulation/shared-budget', {}, [
-  fault("ignores another workload's share", 'rules', 'heldByOthers > 0 &&', 'false &&'),
+  fault("ignores another workload's share", 'rules', 'heldByOthers > 0 ||', 'false ||'),
+  fault('ignores a stuck rollout', 'rules', 'hasStuckRollout &&', 'false &&'),
 ]);
 
 noticedBy('simulation/turns', {}, [

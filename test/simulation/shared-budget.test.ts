@@ -79,3 +79,25 @@ test("a stuck rollout doesn't keep the other workload from replacing its leases 
     assert.ok(ready.length >= 2 && ready.every(({ name }) => world.kv.hasLease(name)));
   }
 });
+
+test('a wrong value stops at the first workload, and its correction keeps to the budget too', async () => {
+  const { world, sets, mostDownWithin } = await twoSets();
+  world.kv.put(API, 'bad');
+  assert.equal(await mostDownWithin(900), 1);
+  assert.equal(world.conditions()[1], 'waiting shared-budget');
+  world.kv.put(API, 'good');
+  assert.equal(await mostDownWithin(400), 1);
+  assert.deepEqual(
+    sets.flatMap((one) => one.serving()),
+    Array(6).fill('good'),
+  );
+});
+
+test('a stuck rollout holds up no other while the budget has room', async () => {
+  const { world, sets, mostDownWithin } = await twoSets({ secrets: ['apps/shop/own'] }, {});
+  world.sharedBudget = 2;
+  world.kv.put('apps/shop/own', 'bad');
+  await world.advanceSeconds(300);
+  world.kv.put(API, 'second');
+  assert.deepEqual([await mostDownWithin(300), sets[1]?.serving()], [2, Array(3).fill('second')]);
+});

@@ -101,6 +101,21 @@ function failing(isAffected: (request: KubeRequest) => boolean) {
   };
 }
 
+test("rollouts whose patches keep timing out say so, and leave their namespace's turns to the others", async () => {
+  const world = new RolloutWorld();
+  const apps = ['a', 'b', 'c', 'z'].map((name) => world.add({ name }));
+  await world.advanceSeconds(100);
+  world.intercept = failing(({ name, path }) => name.startsWith('patch a') && !path.endsWith('/z'));
+  world.kv.put(API, 'second');
+  await world.advanceSeconds(150);
+  assert.deepEqual(world.patches, ['shop/z']);
+  const warnings = world.events().filter((one) => /timed out.*admission webhook/.test(one));
+  assert.equal(new Set(warnings).size, 3);
+  world.intercept = () => {};
+  await world.advanceSeconds(150);
+  assert.deepEqual(new Set(apps.flatMap((one) => one.serving())), new Set(['second']));
+});
+
 for (const [what, isAffected] of [
   ['fetch its workload', ({ name }: KubeRequest) => name.startsWith('get a')],
   ['list the records', ({ path }: KubeRequest) => path === '/api/v1/configmaps'],

@@ -65,6 +65,8 @@ type State = Writable<Omit<KnownWorkload, 'blocker'>> & { blocker: Blocker | Mis
 export class TrackedWorkload {
   /** While its rollout starts, only that changes its pods and its status. */
   isStarting = false;
+  /** The last attempt to start its rollout has got no response. */
+  hasTimedOut = false;
   readonly #state: State;
   readonly #history: WorkloadHistory;
   readonly #rateLimiter = new TokenBucket(ROLLOUT_RATE.perSecond, ROLLOUT_RATE.burst);
@@ -173,7 +175,8 @@ export class TrackedWorkload {
   setBudgets(budgets: readonly Budget[]): void {
     const state = this.#state;
     const before = state.limits?.budgets ?? [];
-    const isShared = (some: readonly Budget[]) => some.some(({ heldByOthers }) => heldByOthers);
+    const isShared = (some: readonly Budget[]) =>
+      some.some((one) => one.heldByOthers || one.hasStuckRollout);
     // The status of these budgets is from the time of the other workload's disruption.
     if (isShared(before) && !isShared(budgets)) this.refetch();
     else state.limits = { ...state.limits, budgets };

@@ -15,6 +15,8 @@ export interface Share {
   readonly owner: Owner;
   readonly labels: Replica['labels'];
   readonly pods: number;
+  /** A stuck rollout stops no further pod, and the budget's status counts those that it has left down. */
+  readonly isStuck?: true;
 }
 
 /** After this time, the budget's status or the workload's shows what a request has done, even if its response was lost. */
@@ -38,20 +40,26 @@ export class BudgetAccount {
    */
   balance(budgets: readonly Budget[], owner: Owner, rollouts: readonly Share[]): Budget[] {
     this.#dropSettled();
-    const shares = [...this.#requests.keys(), ...rollouts].filter(
+    const { stuck = [], moving = [] } = Object.groupBy(rollouts, ({ isStuck }) =>
+      isStuck ? 'stuck' : 'moving',
+    );
+    const shares = [...stuck, ...this.#requests.keys(), ...moving].filter(
       (share) => share.owner.namespace === owner.namespace,
     );
-    // A rollout replaces the share of the request that has started it.
+    // Each workload counts once, with the last of these shares.
     const others = new Map(shares.map((share) => [ownerKey(share.owner), share]));
     others.delete(ownerKey(owner));
-    return budgets.map((budget) => ({
-      ...budget,
-      disruptionsAllowed: this.#spent.has(budget.state) ? 0 : budget.disruptionsAllowed,
-      heldByOthers: others
-        .values()
-        .filter(({ labels }) => coversLabels(budget.selector, labels))
-        .reduce((sum, { pods }) => sum + pods, 0),
-    }));
+    return budgets.map((budget) => {
+      const covered = [...others.values()].filter(({ labels }) =>
+        coversLabels(budget.selector, labels),
+      );
+      return {
+        ...budget,
+        disruptionsAllowed: this.#spent.has(budget.state) ? 0 : budget.disruptionsAllowed,
+        heldByOthers: covered.reduce((sum, { pods, isStuck }) => sum + (isStuck ? 0 : pods), 0),
+        hasStuckRollout: covered.some(({ pods, isStuck }) => isStuck && pods > 0),
+      };
+    });
   }
 
   /** Holds the share while the request stops pods. */

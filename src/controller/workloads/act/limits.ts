@@ -29,6 +29,8 @@ export interface Budget {
   readonly disruptionsAllowed: number;
   /** How many pods the leader is stopping in other workloads. `BudgetAccount` sets it. */
   readonly heldByOthers?: number;
+  /** Another workload's rollout has stopped pods, and is stuck. */
+  readonly hasStuckRollout?: boolean;
 }
 
 /** These are fetched only for a pod that is about to be stopped. */

@@ -7,7 +7,7 @@ import { asKubeError, type FinalKubeError } from '../../../shared/kube/api/kube-
 import type { Owner } from '../../../shared/kube/owner.ts';
 import type { Replica } from '../../pods/replica.ts';
 import { asksForRollout } from '../../pods/rollout-pod.ts';
-import { holdsShare, shareOf } from '../decide/budget-share.ts';
+import { heldShareOf } from '../decide/budget-share.ts';
 import type { Disruption } from '../decide/disruption/disruption.ts';
 import type { Hold } from '../decide/disruption/holds.ts';
 import { findHold } from '../decide/disruption/rules.ts';
@@ -79,7 +79,7 @@ export class MayStop {
     const { workloads, clock } = this.#deps;
     const now = clock.wallClock();
     const neighbours = workloads.inNamespace(namespace).map(({ known }) => known);
-    return neighbours.filter((one) => holdsShare(one, now)).map(shareOf);
+    return neighbours.flatMap((one) => heldShareOf(one, now) ?? []);
   }
 
   /** @throws KubeError; the signal's reason */

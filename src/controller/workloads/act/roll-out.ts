@@ -119,8 +119,12 @@ export class Starter {
     } catch (error) {
       const failure = asKubeError(error);
       const { kind, reason } = failure;
-      // The next tick fetches the workload again. That also shows whether a patch that got no response was applied.
-      if (kind === 'conflict' || kind === 'unreachable' || reason === 'outage') return;
+      // The API server has just returned the workload, so a second timeout is no outage, and would only repeat.
+      const isFirstTimeout = kind === 'unreachable' && !workload.hasTimedOut;
+      workload.hasTimedOut = kind === 'unreachable';
+      // The next fetch also shows whether a patch that got no response was applied.
+      if (workload.hasTimedOut) workload.refetch();
+      if (kind === 'conflict' || isFirstTimeout || reason === 'outage') return;
       const refusal = explainRefusedPatch(failure, owner);
       return this.#backOff(workload, { state: 'outdated', reason: 'refused', refusal }, intervalMs);
     }
@@ -144,6 +148,7 @@ export class Starter {
       workload.setPatched(patched, changes, clock.wallClock());
     };
     if (!(await mayStop.stop(shareOf(known), patch))) return;
+    workload.hasTimedOut = false;
     this.#backOffAfterPatch(workload);
     evaluator.noteStart(known, changes);
     events.rolloutStarted(known, changes);

@@ -13,16 +13,25 @@ export function shareOf({ owner, pods, facts }: KnownWorkload): Share {
   return { owner, labels: pods.at(-1)?.labels ?? selected, pods: facts?.maxUnavailable ?? 1 };
 }
 
-/**
- * Whether a rollout may stop another pod at any moment. A stuck one stops none, and the budget's status counts its
- * failed pod.
- */
-export function holdsShare({ owner, facts, blocker, status }: KnownWorkload, now: number): boolean {
+/** Returns the share of the workload's rollout, if one is under way or stuck. */
+export function heldShareOf(workload: KnownWorkload, now: number): Share | undefined {
+  const { owner, status } = workload;
+  if (!canRollOut(owner)) return undefined;
   const { state } = status.progress;
-  if (!canRollOut(owner) || state === 'stuck') return false;
+  if (state !== 'stuck' && isUnderWay(workload, now)) return shareOf(workload);
+  return state === 'stuck' || status.isFailing
+    ? { ...shareOf(workload), isStuck: true }
+    : undefined;
+}
+
+/** Whether a rollout may stop another pod at any moment. */
+function isUnderWay({ facts, blocker, status }: KnownWorkload, now: number): boolean {
   // A new leader doesn't know yet what its predecessor has started.
   if (facts === undefined) return blocker === undefined;
   // If the secret has changed again, the state is about the next rollout.
   const isUnfinished = !(status.isComplete || status.hasCompleted || status.isFailing);
-  return state === 'rolling' || (isUnfinished && isPatchedSince(facts, now - STUCK_AFTER_MS));
+  return (
+    status.progress.state === 'rolling' ||
+    (isUnfinished && isPatchedSince(facts, now - STUCK_AFTER_MS))
+  );
 }

@@ -12,8 +12,11 @@ import { RECORDS_RBAC_RULE } from '../act/records-api.ts';
 
 export const GUARD_GUIDE = 'docs/how-to/rollouts.md#the-guard';
 const ARGO_GUIDE = 'docs/how-to/rollouts.md#argo-rollouts';
+const FIND_WEBHOOK =
+  "if an admission webhook for this workload doesn't respond, repair it, or exempt the controllers' service account from it; otherwise, check the API server";
 
 export function explainRefusedPatch(error: KubeError, owner: Owner): Explanation {
+  if (error.kind === 'unreachable') return { message: error.detail, remedy: FIND_WEBHOOK };
   // The chart grants the right to Rollouts only if their CRD exists, and Argo may have been installed after it.
   const grant =
     kindOf(owner) === ARGO_ROLLOUT

@@ -269,13 +269,15 @@ function casesOf(disruption: Disruption): Case[] {
   return [...cases, 'rollout'];
 }
 
-/** A secret that is about to expire can't wait for another workload. */
+/** A secret that is about to expire can't wait for another workload, and only a new value waits for one that is stuck. */
 function competesForBudget(disruption: Disruption): Maybe<Hold> {
-  const { limits, life, now } = disruption;
+  const { cause, limits, life, now } = disruption;
   if (life !== undefined && life.latestStopAt <= now) return false;
   const budget = limits.budgets?.find(
-    ({ disruptionsAllowed, heldByOthers = 0 }) =>
-      heldByOthers > 0 && disruptionsAllowed - heldByOthers < podsStoppedBy(disruption),
+    ({ disruptionsAllowed, heldByOthers = 0, hasStuckRollout }) => {
+      const isInUse = heldByOthers > 0 || (hasStuckRollout && cause === 'change');
+      return isInUse && disruptionsAllowed - heldByOthers < podsStoppedBy(disruption);
+    },
   );
   return budget && { reason: 'shared-budget', subject: budget.name };
 }

@@ -17,7 +17,7 @@ export const FINISH_UPGRADE =
 
 export const UNTRUSTED_TOKENS = "Vault can't verify the service account tokens of new pods";
 export const TRUST_TOKENS =
-  "if the cluster's signing key has changed, give Vault the new one (docs/how-to/vault-connection.md#rotate-the-clusters-signing-keys)";
+  "if the cluster's signing key has changed, give Vault the new one (docs/how-to/vault-connection.md#rotate-the-clusters-signing-keys), and then start any pod that gets secrets, unless one is waiting";
 
 export function describeOtherAddress(address: string): string {
   return `an unfinished upgrade of kubernetes-vault gives new pods a different Vault address, ${address}`;
@@ -61,7 +61,7 @@ export const WAITING = {
   'member-down': MEMBER_DOWN,
   'shared-budget': row(APP, ({ subject }: Held) => [
     `the rollout waits until the controllers have replaced the pods of another workload with the same PodDisruptionBudget, ${subject}`,
-    forApp`wait`,
+    forApp`wait, or repair that workload's rollout if it is stuck`,
   ]),
 };
 
