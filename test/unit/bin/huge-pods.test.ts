@@ -119,12 +119,12 @@ const PODS = {
 test('the pods of this file reach every part of the decoder', async () => {
   const facts = await factsOf(Object.values(PODS).map((pod) => JSON.stringify(pod)));
   assert.partialDeepStrictEqual(facts, [
-    { warnings: {}, rollout: { owner: { kind: 'example.com/v1 Thing' } } },
+    { warnings: {}, replica: { owner: { kind: 'example.com/v1 Thing' } } },
     { failure: { reason: 'secret-denied' } },
     {
       claim: { ttlMs: 3_600_000 },
       running: { kind: 'no-sidecar' },
-      rollout: { held: { report: { versions: [HELD] } } },
+      replica: { held: { report: { versions: [HELD] } } },
     },
     { running: { kind: 'sidecar', target: { port: 8_443 } } },
   ]);
@@ -140,6 +140,15 @@ test('a pod that breaks its type is named in the log, and the next one is served
   assert.match(log.written.join('\n'), /"level":"error".*"pod":"default\/odd"/);
 });
 
+/** What each of many copies costs. A single measurement is off by up to 200 kB, because V8 drops compiled code too. */
+async function bytesPerPod(variants: readonly string[], from?: 'list' | 'watch'): Promise<number> {
+  // Equal texts are kept only once, so each copy gets a letter of its own.
+  const pods = [...'абвгдежзиклмнопрстуф'].flatMap((letter) =>
+    variants.map((pod) => pod.replaceAll('ж', letter)),
+  );
+  return (await bytesHeldBy(() => factsOf(pods, from))) / pods.length;
+}
+
 for (const [what, pod] of Object.entries(PODS)) {
   test(
     `of a pod ${what}, little stays in memory, whichever text, list or map is huge`,
@@ -147,10 +156,12 @@ for (const [what, pod] of Object.entries(PODS)) {
     async () => {
       const parts = hugePartsOf(pod);
       const tooLarge = async (some: typeof parts): Promise<string[]> => {
-        const decoded = () => factsOf(some.flatMap(({ variants }) => variants(HUGE)));
+        const pods = some.flatMap(({ variants }) => variants(HUGE));
         // One huge text among these shows, because the others take about 1 kB each.
-        if ((await bytesHeldBy(decoded)) < 3 * MAX_BYTES) return [];
-        if (some.length === 1) return some.map(({ path }) => path);
+        if ((await bytesHeldBy(() => factsOf(pods))) < 3 * MAX_BYTES) return [];
+        if (some.length === 1) {
+          return (await bytesPerPod(pods)) < MAX_BYTES ? [] : some.map(({ path }) => path);
+        }
         const half = some.length >> 1;
         return [...(await tooLarge(some.slice(0, half))), ...(await tooLarge(some.slice(half)))];
       };
@@ -184,9 +195,7 @@ for (const from of ['list', 'watch'] as const) {
       const withPorts = ASKING.build();
       withPorts.spec['initContainers'] = [{ name: 'vault-init', ports }];
       for (const pod of [costliest(ASKING.build()), JSON.stringify(withPorts)]) {
-        // Equal texts are kept only once, so each pod gets a letter of its own.
-        const pods = Array.from('абвгдежзиклмнопрстуф', (letter) => pod.replaceAll('ж', letter));
-        const each = (await bytesHeldBy(() => factsOf(pods, from))) / pods.length;
+        const each = await bytesPerPod([pod], from);
         assert.ok(each > 1_000 && each < MAX_BYTES, `${each} bytes`);
       }
     },
