@@ -143,7 +143,7 @@ test('a pod that breaks its type is named in the log, and the next one is served
 /** What each of many copies costs. A single measurement is off by up to 200 kB, because V8 drops compiled code too. */
 async function bytesPerPod(variants: readonly string[], from?: 'list' | 'watch'): Promise<number> {
   // Equal texts are kept only once, so each copy gets a letter of its own.
-  const pods = [...'абвгдежзиклмнопрстуф'].flatMap((letter) =>
+  const pods = Array.from('абвгдежзиклмнопрстуф').flatMap((letter) =>
     variants.map((pod) => pod.replaceAll('ж', letter)),
   );
   return (await bytesHeldBy(() => factsOf(pods, from))) / pods.length;
