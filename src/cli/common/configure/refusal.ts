@@ -30,6 +30,7 @@ export const RISKS = [
   'settings',
   'values',
   'version',
+  'access',
 ] as const;
 export type Risk = (typeof RISKS)[number];
 
