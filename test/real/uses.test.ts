@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { AGENT_LABEL } from '../../src/cli/common/admission/policy.ts';
-import { readCluster } from '../../src/cli/uses/cluster.ts';
+import { readCluster } from '../../src/cli/common/readers/cluster.ts';
 import type { Found } from '../../src/cli/uses/users.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';

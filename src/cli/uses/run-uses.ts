@@ -3,8 +3,8 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import type { KubeError } from '../../shared/kube/api/kube-error.ts';
-import { type Cluster, readCluster } from './cluster.ts';
-import { templateConfigMapsOf } from './plan-app.ts';
+import { type Cluster, readCluster } from '../common/readers/cluster.ts';
+import { templateConfigMapsOf } from '../common/readers/plan-app.ts';
 import { findUsers, type User } from './users.ts';
 
 export interface UsesCommand {

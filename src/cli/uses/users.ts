@@ -7,9 +7,9 @@ import type { Pod } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder, parseLayout } from '../../shared/wire/namespace-folder.ts';
 import { parseVersions } from '../../shared/wire/versions.ts';
 import { ourContainer } from '../common/model/our-container.ts';
-import type { App, Cluster } from './cluster.ts';
-import { referencesOf, settingOf, UNKNOWN_VALUE } from './plan-app.ts';
-import { findReads, type Read, type Reader } from './reads.ts';
+import type { App, Cluster } from '../common/readers/cluster.ts';
+import { referencesOf, settingOf, UNKNOWN_VALUE } from '../common/readers/plan-app.ts';
+import { findReads, type Read, type Reader } from '../common/readers/reads.ts';
 
 /** The pods of one workload that use one version of a secret in the same way. */
 export interface User extends Owner, Omit<Read, 'request' | 'problem' | 'secretName'> {

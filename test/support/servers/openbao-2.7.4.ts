@@ -4,8 +4,8 @@
  * The server behind the proxy still applies its own checks, so a request passes only if both versions allow it.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { rulesOn } from '../../../src/cli/common/access/policy-matching.ts';
 import { parsePolicy, type Rule } from '../../../src/cli/common/access/policy-parser.ts';
-import { rulesOn } from '../../../src/cli/doctor/vault/policy-matching.ts';
 import { fieldsIn } from '../../../src/shared/base/json.ts';
 import { type Responder, type SimRequest, send, sendJson } from '../../embedded/exchange.ts';
 import { type HttpOptions, type SimServer, serveHttp } from '../../embedded/http-server.ts';

@@ -8,12 +8,12 @@ import {
 } from '../../../src/cli/common/lint/unrendered/templates.ts';
 import { checkWorkloads } from '../../../src/cli/common/lint/workloads.ts';
 import { parseManifest } from '../../../src/cli/common/manifests/manifests.ts';
+import { planApp } from '../../../src/cli/common/readers/plan-app.ts';
 import { findUses } from '../../../src/cli/common/references/uses.ts';
 import { translate } from '../../../src/cli/convert/template.ts';
 import { chooseApp } from '../../../src/cli/run/choose.ts';
 import { Expander } from '../../../src/cli/run/expander.ts';
 import { variablesOf } from '../../../src/cli/run/variables.ts';
-import { planApp } from '../../../src/cli/uses/plan-app.ts';
 import type { Fields } from '../../../src/shared/base/json.ts';
 import { webWith } from '../../support/check.ts';
 import { assertLinear, type Stretched, stretch, times } from '../../support/growth.ts';

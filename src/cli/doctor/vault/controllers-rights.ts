@@ -10,13 +10,13 @@ import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { repairRoleCreation, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
+import { covers, example, indexByPath, rulesOn } from '../../common/access/policy-matching.ts';
 import type { Rule } from '../../common/access/policy-parser.ts';
 import { allowedValues, creationLimits } from '../../common/access/role-creation.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { type Engines, policyPathsOf } from './engines.ts';
 import { findWrongCapabilities, type OwnPolicies, type OwnRule } from './own-policies.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
-import { covers, example, indexByPath, rulesOn } from './policy-matching.ts';
 import { type TrialDeps, tryParameters, tryRole } from './trial.ts';
 import { grantsPrefix, type NamespaceRoleSettings } from './vault-settings.ts';
 

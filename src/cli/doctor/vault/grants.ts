@@ -13,6 +13,14 @@ import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../../common/access/policies.ts';
+import {
+  type Access,
+  type Client,
+  example,
+  indexByPath,
+  permits,
+  rulesFor,
+} from '../../common/access/policy-matching.ts';
 import { mapInPool } from '../../common/caller/pool.ts';
 import { about, type Finding } from '../finding.ts';
 import {
@@ -23,14 +31,6 @@ import {
   whyNoEngineServes,
 } from './engines.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
-import {
-  type Access,
-  type Client,
-  example,
-  indexByPath,
-  permits,
-  rulesFor,
-} from './policy-matching.ts';
 import { describeDeadRules, describeRule } from './shared-policies.ts';
 import {
   firstOf,

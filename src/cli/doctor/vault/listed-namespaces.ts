@@ -6,9 +6,9 @@ import { compileGlob } from '../../../shared/base/pattern.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { ANY_NAME } from '../../common/access/policy-matching.ts';
 import { NAMESPACE_CLAIM } from '../../common/access/roles.ts';
 import { about, type Finding } from '../finding.ts';
-import { ANY_NAME } from './policy-matching.ts';
 import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 const it = about('namespace-roles.namespaces');

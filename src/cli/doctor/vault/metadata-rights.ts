@@ -6,12 +6,12 @@ import { allows, type Capabilities, readCapabilities } from '../../../shared/vau
 import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
+import { example } from '../../common/access/policy-matching.ts';
 import { about, type Finding } from '../finding.ts';
 import { type Engines, engineOf, metadataPathOf } from './engines.ts';
 import { exampleNamespace, listedGlobs } from './listed-namespaces.ts';
 import { findWrongCapabilities, type OwnPolicies, type Search } from './own-policies.ts';
 import { skipIfGivenUp } from './pace.ts';
-import { example } from './policy-matching.ts';
 import { firstOf, type NamespaceRoleSettings, withSetupCommand } from './vault-settings.ts';
 
 const it = about('rollouts.metadata');

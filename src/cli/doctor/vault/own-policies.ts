@@ -4,8 +4,8 @@ import { isTemporary } from '../../../shared/vault/client/outage.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import { type Capabilities, lookupSelf, readCapabilities } from '../../../shared/vault/token.ts';
+import { capabilitiesOn, example, indexByPath } from '../../common/access/policy-matching.ts';
 import type { Rule } from '../../common/access/policy-parser.ts';
-import { capabilitiesOn, example, indexByPath } from './policy-matching.ts';
 import { readPolicy } from './vault-settings.ts';
 
 export interface OwnRule extends Rule {

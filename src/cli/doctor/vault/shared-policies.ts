@@ -5,6 +5,15 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { EARLIER_MARK, EARLIER_RULES } from '../../common/access/marks.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
+import {
+  type Access,
+  ANY_NAME,
+  type Client,
+  foreignAccessor,
+  isTemplated,
+  permits,
+  rulesFor,
+} from '../../common/access/policy-matching.ts';
 import { parsePolicy } from '../../common/access/policy-parser.ts';
 import { about, type Finding } from '../finding.ts';
 import {
@@ -14,15 +23,6 @@ import {
   policyPathsOf,
   whyNoEngineServes,
 } from './engines.ts';
-import {
-  type Access,
-  ANY_NAME,
-  type Client,
-  foreignAccessor,
-  isTemplated,
-  permits,
-  rulesFor,
-} from './policy-matching.ts';
 import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 export interface SharedPolicy {

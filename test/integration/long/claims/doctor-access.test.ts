@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
+import { capabilitiesOn } from '../../../../src/cli/common/access/policy-matching.ts';
 import { parsePolicy } from '../../../../src/cli/common/access/policy-parser.ts';
-import { capabilitiesOn } from '../../../../src/cli/doctor/vault/policy-matching.ts';
 import { changesIn, doctorComplaints } from '../../../support/doctor/after-setup.ts';
 import { assertFinds } from '../../../support/installation/doctor.ts';
 import { shared } from '../../../support/installation/shared.ts';

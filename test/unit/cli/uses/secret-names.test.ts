@@ -1,7 +1,7 @@
 /** `uses` with the name of a Secret in place of a path. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { App } from '../../../../src/cli/uses/cluster.ts';
+import type { App } from '../../../../src/cli/common/readers/cluster.ts';
 import { findUsers } from '../../../../src/cli/uses/users.ts';
 import type { Pod } from '../../../../src/shared/wire/kubernetes.ts';
 import { webWith } from '../../../support/check.ts';

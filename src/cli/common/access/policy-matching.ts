@@ -1,5 +1,5 @@
 /** What the rules of policies allow, as Vault decides it. Vault's documentation: "Policies", "Priority matching". */
-import type { Rule } from '../../common/access/policy-parser.ts';
+import type { Rule } from './policy-parser.ts';
 
 export type Access = Pick<Rule, 'path' | 'capabilities'>;
 

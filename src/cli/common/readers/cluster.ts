@@ -1,13 +1,13 @@
-/** Lists what `uses` needs. The ClusterRole `view` allows all of it, except for the Secrets' metadata. */
-import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { asKubeError, type KubeError } from '../../shared/kube/api/kube-error.ts';
-import type { Owner } from '../../shared/kube/owner.ts';
-import { findBlockingSetting, isExempt } from '../../shared/kube/workloads/blocking-setting.ts';
-import { kindOf } from '../../shared/kube/workloads/kinds.ts';
-import type { KubeObject, Pod } from '../../shared/wire/kubernetes.ts';
-import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../common/model/kinds.ts';
-import { configMapsIn, type PodModel } from '../common/model/pod-model.ts';
-import { workloadsIn } from '../common/model/workloads.ts';
+/** Lists the objects that may read from Vault. The ClusterRole `view` allows all of it, except for the Secrets' metadata. */
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { asKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import type { Owner } from '../../../shared/kube/owner.ts';
+import { findBlockingSetting, isExempt } from '../../../shared/kube/workloads/blocking-setting.ts';
+import { kindOf } from '../../../shared/kube/workloads/kinds.ts';
+import type { KubeObject, Pod } from '../../../shared/wire/kubernetes.ts';
+import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../model/kinds.ts';
+import { configMapsIn, type PodModel } from '../model/pod-model.ts';
+import { workloadsIn } from '../model/workloads.ts';
 import { listRealSecrets, type RealSecret } from './real-secrets.ts';
 
 /** A pod that has not ended, or the pod template of a workload. */

@@ -1,24 +1,24 @@
 /** Finds the paths that an app reads, by itself or through a real Secret, and how a change reaches it. */
 import { basename } from 'node:path/posix';
-import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
+import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import {
   inFolder,
   namesVersion,
   requestFor,
   type SecretRequest,
-} from '../../pod/secrets/read/request.ts';
-import { possibleRequests } from '../../pod/secrets/template/named-fields.ts';
-import { parseBoolean } from '../../shared/base/user-text.ts';
-import { allContainers } from '../../shared/kube/containers.ts';
-import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
-import type { Pod } from '../../shared/wire/kubernetes.ts';
-import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import { type Entry, LIST_KEY } from '../../writer/list.ts';
-import { inOwnNamespace } from '../../writer/restored-entry.ts';
-import { parseSources } from '../../writer/sources.ts';
-import { restoreReferences } from '../common/admission/restore-references.ts';
-import { ourContainer } from '../common/model/our-container.ts';
-import { annotationsOf } from '../common/model/workloads.ts';
+} from '../../../pod/secrets/read/request.ts';
+import { possibleRequests } from '../../../pod/secrets/template/named-fields.ts';
+import { parseBoolean } from '../../../shared/base/user-text.ts';
+import { allContainers } from '../../../shared/kube/containers.ts';
+import { ANNOTATION, annotationsAskingFor } from '../../../shared/wire/annotations.ts';
+import type { Pod } from '../../../shared/wire/kubernetes.ts';
+import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import { type Entry, LIST_KEY } from '../../../writer/list.ts';
+import { inOwnNamespace } from '../../../writer/restored-entry.ts';
+import { parseSources } from '../../../writer/sources.ts';
+import { restoreReferences } from '../admission/restore-references.ts';
+import { ourContainer } from '../model/our-container.ts';
+import { annotationsOf } from '../model/workloads.ts';
 import type { App, Cluster } from './cluster.ts';
 import {
   AGENT,

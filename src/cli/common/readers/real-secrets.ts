@@ -1,8 +1,8 @@
 /** Lists what writers have recorded on their Secrets. It is all that a team can see of a writer in another namespace. */
-import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { collectionAt, listAll } from '../../shared/kube/collections.ts';
-import type { KubeObject } from '../../shared/wire/kubernetes.ts';
-import { RELEASE_LABEL, SOURCES, WRITTEN_BY } from '../../writer/live-secret.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
+import type { KubeObject } from '../../../shared/wire/kubernetes.ts';
+import { RELEASE_LABEL, SOURCES, WRITTEN_BY } from '../../../writer/live-secret.ts';
 
 export interface RealSecret {
   readonly namespace: string;

@@ -10,7 +10,7 @@ import {
   indexByPath,
   permits,
   rulesFor,
-} from '../../../../../src/cli/doctor/vault/policy-matching.ts';
+} from '../../../../../src/cli/common/access/policy-matching.ts';
 
 const rule = (path: string, ...capabilities: string[]) => ({ path, capabilities });
 

@@ -4,23 +4,23 @@
  */
 
 import { join } from 'node:path/posix';
-import { agentRootOf } from '../../pod/secrets/plan/agent-files.ts';
-import type { SecretPlan } from '../../pod/secrets/plan/plan.ts';
+import { agentRootOf } from '../../../pod/secrets/plan/agent-files.ts';
+import type { SecretPlan } from '../../../pod/secrets/plan/plan.ts';
 import {
   isSecretName,
   parseReferences,
   type References,
-} from '../../pod/secrets/plan/references.ts';
-import { ExpansionLimit } from '../../shared/base/expansion-limit.ts';
-import { type Environment, parseBoolean } from '../../shared/base/user-text.ts';
-import { allContainers } from '../../shared/kube/containers.ts';
-import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import { COPY_FOLDER } from '../../shared/wire/copy-folder.ts';
-import type { Container, Pod, VolumeMount } from '../../shared/wire/kubernetes.ts';
-import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import { ourContainer } from '../common/model/our-container.ts';
-import { planPod } from '../common/model/pod-model.ts';
-import { annotationsOf } from '../common/model/workloads.ts';
+} from '../../../pod/secrets/plan/references.ts';
+import { ExpansionLimit } from '../../../shared/base/expansion-limit.ts';
+import { type Environment, parseBoolean } from '../../../shared/base/user-text.ts';
+import { allContainers } from '../../../shared/kube/containers.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
+import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
+import type { Container, Pod, VolumeMount } from '../../../shared/wire/kubernetes.ts';
+import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import { ourContainer } from '../model/our-container.ts';
+import { planPod } from '../model/pod-model.ts';
+import { annotationsOf } from '../model/workloads.ts';
 import type { App } from './cluster.ts';
 
 /** Stands for a part of a path that only a running pod knows. */
