@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseDocument } from 'yaml';
-import type { Grant } from '../../src/cli/common/access/options/types.ts';
+import type { Grant } from '../../src/shared/wire/access.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { CHART, helmSucceeds } from '../../test/support/chart/helm.ts';
 import { type KubeObject, theOnly } from '../../test/support/chart/rendered-chart.ts';

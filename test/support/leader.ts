@@ -24,6 +24,7 @@ export function grants(vaultNamespace?: string): GrantSettings {
       folder: 'secret/apps',
       namespaces: ALL,
       grants: [],
+      groups: [],
       reversePort: 0,
       managedBy: 'script',
     },

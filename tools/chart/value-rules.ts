@@ -108,6 +108,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
     pattern: `^${IN_PATH}*$|^/*[^{}/]${IN_PATH}*/[{]namespace[}](/${IN_PATH}*)?$|\\$`,
   },
   'namespaceRoles.grants': configSchema(['namespaceRoles', 'grants']),
+  'namespaceRoles.groups': configSchema(['namespaceRoles', 'groups']),
   'injection.login.type': { enum: ['', 'kubernetes', 'jwt'] },
   'namespaceRoles.managedBy': { enum: ['script', 'terraform'] },
   'namespaceRoles.reversePort': { ...PORT, minimum: 0 },

@@ -138,6 +138,9 @@ namespaceRoles:
   # secrets, and the doctor checks the grants. Setting this value doesn't grant any access: edit the file, and run
   # `kubernetes-vault apply -f access.yaml`. See docs/how-to/access.md.
   grants: []
+  # The groups of the access file, such as [{name: previews, namespaces: ['pr-*'], folder: secret/previews/web}]. Their pods
+  # get the group's role and folder. `kubernetes-vault apply` creates that role, and sets this value.
+  groups: []
   # What configures Vault: terraform, or script for `apply` and the script of `setup`. Messages suggest remedies for that
   # method.
   managedBy: script

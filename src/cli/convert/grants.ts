@@ -1,10 +1,10 @@
 /** Finds what the access file lacks for the converted entries. */
 
 import { elements, type Fields, fields, listOf } from '../../shared/base/json.ts';
+import type { Grant } from '../../shared/wire/access.ts';
 import { prefixCovers } from '../../shared/wire/grant.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { withShortPaths } from '../common/access/options/rules.ts';
-import type { Grant } from '../common/access/options/types.ts';
 import { ownFolderPaths, splitKvPath } from '../common/access/policies.ts';
 import type { Converted, Read } from './entry.ts';
 import type { Release } from './release.ts';

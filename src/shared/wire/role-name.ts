@@ -32,10 +32,37 @@ export function roleOfCreationPath(mount: string, creationPath: string): RoleNam
   return parseRoleName(creationPath.slice(prefix.length, -suffix.length));
 }
 
-/**
- * The roles `shop` and `shop.ledger` belong to the namespace `shop`. The separator is a dot, because `shop-ledger` could
- * be another team's namespace.
- */
+/** No Kubernetes name has a `_`, so no namespace can be created whose role has one of these two names. */
+export function groupRole(group: string): RoleName {
+  return `group_${group}` as RoleName;
+}
+
+export function serviceAccountRole(namespace: string, serviceAccount: string): RoleName {
+  return `sa_${namespace}_${serviceAccount}` as RoleName;
+}
+
+/** Whose role it is, at the mount of the namespace roles. `app` is a role such as `shop.ledger`, with the user's own policies. */
+export type RoleOwner =
+  | { readonly kind: 'namespace' | 'app'; readonly namespace: string }
+  | { readonly kind: 'service-account'; readonly namespace: string; readonly name: string }
+  | { readonly kind: 'group'; readonly namespace?: undefined; readonly name: string };
+
+export function ownerOfRole(role: string): RoleOwner {
+  const [, group] = /^group_([a-z0-9-]+)$/.exec(role) ?? [];
+  if (group !== undefined) return { kind: 'group', name: group };
+  const [, namespace, name] = /^sa_([a-z0-9-]+)_([a-z0-9.-]+)$/.exec(role) ?? [];
+  if (namespace && name) return { kind: 'service-account', namespace, name };
+  // The separator is a dot, because `shop-ledger` could be another team's namespace.
+  return { kind: role.includes('.') ? 'app' : 'namespace', namespace: role.replace(/\..*/, '') };
+}
+
+/** Whether the role is a group's or a service account's. The admission policy assigns these, and `apply` creates them. */
+export function isAssignedRole(role: string): boolean {
+  const { kind } = ownerOfRole(role);
+  return kind === 'group' || kind === 'service-account';
+}
+
+/** The roles `shop`, `shop.ledger` and `sa_shop_ledger` belong to the namespace `shop`. A group's role keeps its name. */
 export function namespaceOfRole(role: string): string {
-  return role.replace(/\..*/, '');
+  return ownerOfRole(role).namespace ?? role;
 }

@@ -1,5 +1,6 @@
 import type { KubeconfigChoice } from '../../../shared/kube/api/kubeconfig.ts';
 import type { PolicyApi } from '../../../shared/kube/versions.ts';
+import type { Access } from '../../../shared/wire/access.ts';
 import type { SetupOptions } from './options/options.ts';
 
 /** How `setup` was called. */
@@ -103,8 +104,22 @@ export function namesInVault(cluster: string) {
     ownRoleId: `${cluster}-own-role-id`,
     ownFolder: `${cluster}-own-folder`,
     controllers: `${cluster}-controllers`,
-    /** Followed by a namespace's name, this is the policy with that namespace's grants. */
+    /** Followed by the role of a namespace, service account or group, this is the policy with its grants. */
     grantsPrefix: `${cluster}-grants.`,
+    /** Followed by the role of a service account or group, this is the policy that reads only its role_id. */
+    roleIdPrefix: `${cluster}-role-id.`,
+  };
+}
+
+/** The access file with the mount in each folder, as the controllers get it. */
+export function accessIn(
+  options: Pick<SetupOptions, 'kv' | 'folder' | 'grants' | 'groups'>,
+): Access {
+  const { kv, folder, grants = [], groups = [] } = options;
+  return {
+    folder: `${kv}/${folder}`,
+    grants,
+    groups: groups.map((group) => ({ ...group, folder: `${kv}/${group.folder}` })),
   };
 }
 

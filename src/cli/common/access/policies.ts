@@ -1,5 +1,6 @@
 import { namespacePlaceholder, rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
 import { ROLE_SETTING_PATHS } from '../../../shared/vault/role-settings.ts';
+import type { Grant } from '../../../shared/wire/access.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
 import {
   hasPlaceholder,
@@ -9,7 +10,6 @@ import {
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { COMMAND_MARK, connectionVariables, NO_ROLE_ID_MARK, VARIABLES_MARK } from './marks.ts';
-import type { Grant } from './options/types.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { creationLimits } from './role-creation.ts';
 

@@ -1,6 +1,7 @@
 import { stringify } from 'yaml';
 import {
   AUDIENCES,
+  accessIn,
   CONTROLLERS_ACCOUNT,
   CONTROLLERS_ROLE,
   namesInVault,
@@ -17,16 +18,8 @@ export function setupValues(
   hasVersions: boolean,
   managedBy: 'script' | 'terraform' = 'script',
 ) {
-  const {
-    cluster,
-    vault,
-    kv,
-    folder,
-    namespaces,
-    grants = [],
-    databaseRoles = [],
-    registry,
-  } = plan;
+  const { cluster, vault, namespaces, databaseRoles = [], registry } = plan;
+  const { folder, grants, groups } = accessIn(plan);
   const { accounts, pods, ownFolder } = namesInVault(cluster.name);
   const kvEngines = Object.keys(plan.engines ?? {});
   const login = { mount: accounts, role: CONTROLLERS_ROLE, audience: AUDIENCES.controllers };
@@ -44,12 +37,13 @@ export function setupValues(
     namespaceRoles: {
       enabled: true,
       namespaces: namespaces ?? ['*'],
-      folder: `${kv}/${folder}`,
+      folder,
       mount: pods,
       policy: ownFolder,
       loginMount: accounts,
       audience: AUDIENCES.pods,
       ...(grants.length > 0 && { grants }),
+      ...(groups.length > 0 && { groups }),
       ...(managedBy !== 'script' && { managedBy }),
     },
     injection: {

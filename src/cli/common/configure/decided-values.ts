@@ -1,6 +1,7 @@
 /** The chart values that the access file decides. The user's own values take precedence in Helm, and must not hide them. */
 import { isDeepStrictEqual } from 'node:util';
 import { elements, type Fields } from '../../../shared/base/json.ts';
+import { accessIn } from '../access/plan.ts';
 import { setupValues } from '../access/values.ts';
 import { Refusal } from './refusal.ts';
 import type { Situation } from './situation.ts';
@@ -34,6 +35,7 @@ export const DECIDED_VALUES: readonly DecidedValue[] = [
   { key: 'namespaceRoles.folder', source: 'kv and folder', rule: 'always' },
   { key: 'namespaceRoles.namespaces', source: 'namespaces', rule: 'if-given' },
   { key: 'namespaceRoles.grants', source: 'grants', rule: 'always' },
+  { key: 'namespaceRoles.groups', source: 'groups', rule: 'always' },
   { key: 'injection.kvEngines', source: 'grants', rule: 'at-least' },
   { key: 'rollouts.leaseMounts', source: 'database-roles', rule: 'at-least' },
 ];
@@ -42,6 +44,7 @@ export const DECIDED_VALUES: readonly DecidedValue[] = [
 export function decisionOn({ plan }: Pick<Situation, 'plan'>, key: string): unknown {
   if (key === 'namespaceRoles.namespaces') return plan.namespaces;
   if (key === 'namespaceRoles.grants') return plan.grants ?? [];
+  if (key === 'namespaceRoles.groups') return accessIn(plan).groups;
   return valueAt(setupValues(plan, true), key);
 }
 
@@ -58,7 +61,8 @@ export function contradictedIn(values: Fields, situation: Situation): DecidedVal
     const [given, decided] = [valueAt(values, key), decisionOn(situation, key)];
     if (decided === undefined || (key === 'vault.ca.pem' && hasCaElsewhere(values))) return false;
     if (rule === 'at-least') return elements(decided).some((one) => !elements(given).includes(one));
-    return !isSame(given, decided);
+    // The generated values leave an empty list of groups out.
+    return !isSame(given ?? [], decided);
   });
 }
 

@@ -56,7 +56,7 @@ export function hasVersions(engines: Engines, { kv }: SetupPlan): boolean {
  */
 export function withEngines(plan: SetupPlan, engines: Engines, vaultCli: string): SetupPlan {
   requireKv(plan, engines, vaultCli);
-  const unknown = (plan.grants ?? []).flatMap((grant) =>
+  const unknown = [...(plan.grants ?? []), ...(plan.groups ?? [])].flatMap((grant) =>
     (['read', 'write'] as const).flatMap((access) =>
       grant[access]
         .filter((path) => splitKvPath(plan, path) === undefined)
@@ -84,8 +84,8 @@ export function withEngines(plan: SetupPlan, engines: Engines, vaultCli: string)
   ];
   if (problems.length > 0) throw new Refusal(...new Set(problems));
   // The paths in the other engines are short already, and must not lose a second `data/`.
-  const { grants } = withShortPaths({ ...plan, kv: '', engines: found });
-  return { ...complete, grants };
+  const { grants, groups } = withShortPaths({ ...plan, kv: '', engines: found });
+  return { ...complete, grants, groups };
 }
 
 function requireKv({ kv, folder }: SetupPlan, engines: Engines, vaultCli: string): void {

@@ -18,6 +18,7 @@ import {
   kubernetesName,
   labelSelector,
   list,
+  nameOrPrefix,
   namespacePattern,
   policyName,
   port,
@@ -214,12 +215,7 @@ const AUTHORIZATION = group(
   },
 );
 
-const GRANT = section('', {
-  namespaces: key(list(kubernetesName, 'shop', { atLeast: 1 }), {
-    title: 'list of names',
-    description: 'The namespaces that have this grant.',
-    example: '[shop, billing]',
-  }),
+const GRANTED_PATHS = {
   read: key(z._default(list(grantedPath, 'secret/shared/mail'), []), {
     title: 'list of paths',
     description:
@@ -232,6 +228,36 @@ const GRANT = section('', {
       'The paths to which those namespaces can send requests with arguments, for example to issue a certificate.',
     example: '[pki/issue/shop]',
   }),
+};
+
+const GRANT = section('', {
+  namespaces: key(list(nameOrPrefix, 'shop', { atLeast: 1 }), {
+    title: 'list of names',
+    description: 'The namespaces that have this grant, or `"*"` for all.',
+    example: '[shop, billing]',
+  }),
+  serviceAccounts: key(z.optional(list(textLine, 'ledger', { atLeast: 1 })), {
+    title: 'list of names',
+    description: 'Limits the grant to these service accounts.',
+    example: '[ledger]',
+    otherwise: 'all',
+  }),
+  ...GRANTED_PATHS,
+});
+
+const GROUP = section('', {
+  name: key(kubernetesName, { description: 'Its role is `group_NAME`.', example: 'previews' }),
+  namespaces: key(list(nameOrPrefix, '"pr-*"', { atLeast: 1 }), {
+    title: 'list of names',
+    description: "The group's namespaces. A trailing `*` matches any rest.",
+    example: '["pr-*"]',
+  }),
+  folder: key(vaultPath, {
+    title: 'path',
+    description: "The group's folder, as for `vault kv get`.",
+    example: 'secret/previews/web',
+  }),
+  ...GRANTED_PATHS,
 });
 
 const NAMESPACE_ROLES = group(
@@ -266,6 +292,12 @@ const NAMESPACE_ROLES = group(
       description:
         "The grants of the access file, which rollouts and the doctor use. Setting this key doesn't grant any access.",
       example: '[{namespaces: [shop], read: [secret/shared/mail]}]',
+    }),
+    groups: key(z._default(z.array(GROUP), []), {
+      title: 'list of groups',
+      description:
+        "The groups of the access file. Their namespaces get the group's role instead of their own, even if `namespaces` omits them.",
+      example: '[{name: previews, namespaces: ["pr-*"], folder: secret/previews/web}]',
     }),
     managedBy: withDefault(word(['script', 'terraform']), 'script', {
       description:

@@ -123,6 +123,7 @@ objects:
         audience: kubernetes-vault
         folder: secret/apps
         grants: []
+        groups: []
         loginMount: prod-accounts
         managedBy: script
         mount: prod-pods

@@ -168,6 +168,7 @@ objects:
           - kv/shared/mail
           write:
           - pki/issue/shop
+        groups: []
         loginMount: prod-accounts
         managedBy: script
         mount: prod-pods

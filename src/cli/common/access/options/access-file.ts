@@ -10,5 +10,8 @@ const KEYS = ALL_OPTIONS.flatMap(({ name, type, key }) =>
 
 export const ACCESS_FILE = fileFormat(
   group('What `kubernetes-vault apply -f` prepares in Vault.', Object.fromEntries(KEYS)),
-  ([first]) => ALL_OPTIONS.some(({ name, key }) => name === first && key?.limitsAccess),
+  // Without its service accounts, a grant would apply to the whole namespace.
+  ([first, , inGrant]) =>
+    inGrant === 'service-accounts' ||
+    ALL_OPTIONS.some(({ name, key }) => name === first && key?.limitsAccess),
 );

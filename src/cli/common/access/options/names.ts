@@ -3,6 +3,7 @@
  * nothing passes that is special to one of those.
  */
 import { InvalidValue } from '../../../../shared/config/schema/value-types.ts';
+import { EVERY_NAMESPACE } from '../../../../shared/wire/access.ts';
 import { NAMESPACE_PLACEHOLDER } from '../../../../shared/wire/namespace-folder.ts';
 
 export type ReadName = (text: string) => string | InvalidValue;
@@ -20,6 +21,7 @@ export const IMAGE_PATH = `(?:${REGISTRY_HOST}|${IMAGE_PART})(?:/${IMAGE_PART})*
 /** The valid forms. The JSON schema for editors has them too. */
 export const FORMS = {
   label: /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
+  serviceAccount: /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/,
   namespacePrefix: /^(?:[a-z0-9][a-z0-9-]{0,61})?\*$/,
   registry: new RegExp(`^(?:[a-z]+://)?(${IMAGE_PATH})/?$`),
   mount: new RegExp(`^${PART}(?:/${PART})*$`),
@@ -46,10 +48,29 @@ export function readNamespacePattern(text: string): string | InvalidValue {
   return new InvalidValue(message, { text, example: "'team-*'" });
 }
 
+/** A policy that lets the controllers attach a grant by a pattern would also let them attach it to another role. */
 export function readGrantedNamespace(text: string): string | InvalidValue {
+  if (text === EVERY_NAMESPACE) return text;
   if (!/[*?~]/.test(text)) return readLabel(text);
-  const message = 'is a pattern, and a grant needs the exact name of each namespace';
+  return new InvalidValue("is a pattern, and a grant needs each namespace's exact name, or '*'", {
+    text,
+    remedy:
+      'list the namespaces, or make them a group with one folder (docs/how-to/access.md#give-preview-environments-their-secrets)',
+  });
+}
+
+export function readServiceAccount(text: string): string | InvalidValue {
+  if (FORMS.serviceAccount.test(text)) return text;
+  const message = /[*?~]/.test(text)
+    ? 'is a pattern, and a grant needs the exact name of each service account'
+    : "is not a service account's name, without its namespace: lower-case letters, digits, and inner hyphens and dots";
   return new InvalidValue(message, { text });
+}
+
+export function readGroupFolder(text: string): string | InvalidValue {
+  if (!/[{}*]/.test(text)) return readMount(text);
+  const message = "has a placeholder or a wildcard, but a group's namespaces all share one folder";
+  return new InvalidValue(message, { text, example: 'previews/web' });
 }
 
 export function readMount(text: string): string | InvalidValue {

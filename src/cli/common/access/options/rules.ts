@@ -1,12 +1,19 @@
 /** The rules that concern several options at once. Each value but the registry is already valid by itself. */
 import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
 import { type ConfigPath, type Flaw, safeToQuote } from '../../../../shared/config/problem.ts';
+import {
+  EVERY_NAMESPACE,
+  type Grant,
+  groupOf,
+  isForEveryNamespace,
+  type Paths,
+} from '../../../../shared/wire/access.ts';
 import { prefixCovers } from '../../../../shared/wire/grant.ts';
 import { hasPlaceholder, namespaceFolder } from '../../../../shared/wire/namespace-folder.ts';
 import { splitKvPath } from '../policies.ts';
+import { groupProblems } from './group-rules.ts';
 import { FORMS, isVaultsOwn } from './names.ts';
 import type { SetupOptions } from './options.ts';
-import type { Grant } from './types.ts';
 
 /** A broken rule, with the path of the value in the access file. */
 export interface Contradiction extends Flaw {
@@ -14,7 +21,10 @@ export interface Contradiction extends Flaw {
 }
 
 /** What decides how a granted path is read. */
-type PathOptions = Pick<SetupOptions, 'kv' | 'folder' | 'namespaces' | 'engines' | 'grants'>;
+type PathOptions = Pick<
+  SetupOptions,
+  'kv' | 'folder' | 'namespaces' | 'engines' | 'grants' | 'groups'
+>;
 
 /** Only grants may add more names and paths than this, as long as all fit into `MAX_KILOBYTES`. */
 const MAX_ENTRIES = 2_000;
@@ -24,6 +34,9 @@ const MAX_KILOBYTES = 900;
 const BYTES_AROUND_ENTRY = 55;
 /** A grant becomes one rule for each of its namespaces and paths. */
 const MAX_RULES = 10_000;
+/** The admission policies hold these, and the API server accepts no expression of over 100,000 characters. */
+const MAX_GROUP_PATTERNS = 200;
+const MAX_SERVICE_ACCOUNTS = 1_000;
 
 export function contradictions(options: SetupOptions): Contradiction[] {
   const tooMany = sizeProblem(options);
@@ -36,11 +49,15 @@ export function contradictions(options: SetupOptions): Contradiction[] {
     ...(options.grants ?? []).flatMap((grant, index) => [
       ...grantProblems(options, grant, ['grants', index]),
     ]),
+    ...(options.groups ?? []).flatMap((group, index) => [
+      ...groupProblems(options, group, index),
+      ...pathProblems(options, group, ['groups', index]),
+    ]),
   ];
 }
 
 function sizeProblem(options: SetupOptions): Contradiction | undefined {
-  const { namespaces = [], engines = {}, grants = [] } = options;
+  const { namespaces = [], engines = {}, grants = [], groups = [] } = options;
   let entries = namespaces.length + Object.keys(engines).length;
   let bytes = bytesOf(namespaces);
   let rules = 0;
@@ -57,16 +74,36 @@ function sizeProblem(options: SetupOptions): Contradiction | undefined {
       tooManyEntries,
     );
   }
-  for (const [index, grant] of grants.entries()) {
-    const paths = grant.read.length + grant.write.length;
-    entries += grant.namespaces.length + paths;
-    rules += grant.namespaces.length * paths;
-    bytes += bytesOf([...grant.namespaces, ...grant.read, ...grant.write]);
+  const patterns = groups.flatMap(({ namespaces }) => namespaces).length;
+  const accounts = grants.reduce(
+    (sum, { namespaces, serviceAccounts = [] }) => sum + namespaces.length * serviceAccounts.length,
+    0,
+  );
+  if (patterns > MAX_GROUP_PATTERNS) {
+    return tooLarge(['groups'], `has more than ${MAX_GROUP_PATTERNS} names and patterns`);
+  }
+  if (accounts > MAX_SERVICE_ACCOUNTS) {
+    return tooLarge(['grants'], `names more than ${MAX_SERVICE_ACCOUNTS} service accounts`);
+  }
+  const all = [
+    ...grants.map((one, index) => ({
+      ...one,
+      key: 'grants',
+      index,
+      policies: one.namespaces.length * (one.serviceAccounts?.length ?? 1),
+    })),
+    ...groups.map((one, index) => ({ ...one, key: 'groups', index, policies: 1 })),
+  ];
+  for (const { namespaces, read, write, key, index, policies } of all) {
+    const paths = read.length + write.length;
+    entries += namespaces.length + paths;
+    rules += policies * paths;
+    bytes += bytesOf([...namespaces, ...read, ...write]);
     if (entries > MAX_ENTRIES && bytes > MAX_KILOBYTES * 1_000) {
-      return tooLarge(['grants', index], `brings the grants to more than ${MAX_KILOBYTES} kB`);
+      return tooLarge([key, index], `brings the grants to more than ${MAX_KILOBYTES} kB`);
     }
     if (rules > MAX_RULES) {
-      return tooLarge(['grants', index], `brings the policies to more than ${MAX_RULES} rules`);
+      return tooLarge([key, index], `brings the policies to more than ${MAX_RULES} rules`);
     }
   }
   return undefined;
@@ -150,11 +187,32 @@ function* grantProblems(
     yield { path: at, message: 'grants no path', remedy };
   }
   for (const [index, name] of grant.namespaces.entries()) {
-    const flaw = namespaceFlaw(options, name);
+    const flaw = name === EVERY_NAMESPACE ? undefined : namespaceFlaw(options, name);
     if (flaw !== undefined) yield { path: [...at, 'namespaces', index], ...flaw };
   }
+  if (isForEveryNamespace(grant) && grant.serviceAccounts) {
+    yield {
+      path: [...at, 'service-accounts'],
+      message: "can't be combined with '*', because each service account gets a role of its own",
+      remedy: 'list the namespaces of these service accounts',
+    };
+  } else if (isForEveryNamespace(grant) && grant.namespaces.length > 1) {
+    yield {
+      path: [...at, 'namespaces'],
+      message: "has names beside '*', which already includes them",
+      remedy: "keep either the names or '*'",
+    };
+  }
+  yield* pathProblems(options, grant, at);
+}
+
+function* pathProblems(
+  options: SetupOptions,
+  paths: Paths,
+  at: ConfigPath,
+): Iterable<Contradiction> {
   for (const access of ['read', 'write'] as const) {
-    for (const [index, path] of grant[access].entries()) {
+    for (const [index, path] of paths[access].entries()) {
       const flaw = pathFlaw(options, path, access);
       if (flaw === undefined) continue;
       const message = `"${safeToQuote(path)}" ${flaw.message}`;
@@ -164,13 +222,20 @@ function* grantProblems(
 }
 
 export function namespaceFlaw(
-  { namespace, namespaces = ['*'] }: SetupOptions,
+  { namespace, namespaces = ['*'], groups = [] }: SetupOptions,
   name: string,
 ): Flaw | undefined {
   if (name === namespace) {
     return {
       message: `"${name}" is the controllers' namespace, which gets no role`,
       remedy: 'run the app in another namespace',
+    };
+  }
+  const group = groupOf(groups, name);
+  if (group !== undefined) {
+    return {
+      message: `"${name}" belongs to the group ${group.name}, whose namespaces all share one role`,
+      remedy: `add the paths to that group if all of its namespaces may use them, or else take ${name} out of the group`,
     };
   }
   if (namespaces.some((one) => prefixCovers(one, name))) return undefined;
@@ -229,8 +294,9 @@ export function withShortPaths<Options extends PathOptions>(options: Options): O
     if (inKv === undefined || options.engines?.[inKv.mount] === 1) return path;
     return `${inKv.mount}/${inKv.name.replace(FULL_NAME, '')}`;
   };
-  const grants = options.grants?.map((grant) => ({ ...grant, read: grant.read.map(shorten) }));
-  return { ...options, ...(grants && { grants }) };
+  const shortened = <Entry extends Paths>(one: Entry) => ({ ...one, read: one.read.map(shorten) });
+  const [grants, groups] = [options.grants?.map(shortened), options.groups?.map(shortened)];
+  return { ...options, ...(grants && { grants }), ...(groups && { groups }) };
 }
 
 /** Options that are valid, and probably not what was meant. */

@@ -93,6 +93,13 @@ export const OPTIONS = {
     reference: "[Grants](#grants) of access to paths outside a namespace's own folder",
     key: { example: '[{ namespaces: [shop], read: [secret/shared/mail] }]' },
   }),
+  groups: option({
+    type: types.groups,
+    help: 'sets of namespaces that share one role and one folder, such as previews',
+    reference:
+      '[Groups](#groups) of namespaces that share one role and one folder, such as previews',
+    key: { example: "[{ name: previews, namespaces: ['pr-*'], folder: previews/web }]" },
+  }),
   'database-roles': option({
     type: types.mounts,
     help: 'the database secrets engines in which each namespace can use the roles NAMESPACE.*',

@@ -16,6 +16,7 @@ import {
   vaultAddress,
   word,
 } from '../../../../shared/config/schema/value-types.ts';
+import type { Grant, Group } from '../../../../shared/wire/access.ts';
 import { parseServerName } from '../../../../shared/wire/vault-address.ts';
 import {
   FORMS,
@@ -23,9 +24,11 @@ import {
   readFolder,
   readGrantedNamespace,
   readGrantedPath,
+  readGroupFolder,
   readLabel,
   readMount,
   readNamespacePattern,
+  readServiceAccount,
 } from './names.ts';
 
 export interface OptionType<T> {
@@ -145,26 +148,12 @@ const kvVersion = value('version', (text): 1 | 2 | InvalidValue => {
 /** The versions of KV engines, by their mounts. */
 export const kvVersions = single<Readonly<Record<string, 1 | 2>>>(z.record(z.string(), kvVersion));
 
-/** Gives namespaces access to paths outside of their folders. */
-export interface Grant {
-  /** Exact names. */
-  readonly namespaces: readonly string[];
-  /** Paths as for `vault kv get` or `vault read`, so without the `data/` of KV version 2. A final `/*` means a folder. */
-  readonly read: readonly string[];
-  /** Paths that take arguments, such as `pki/issue/shop`. They can be read too. */
-  readonly write: readonly string[];
-}
-
 function paths(example: string, description: string) {
   const items = list(name(readGrantedPath, FORMS.grantedPath).schema, example);
   return key(z._default(items, []), { example: `[${example}]`, description });
 }
 
-const grant = section('Gives namespaces access to paths outside of their folders.', {
-  namespaces: key(list(name(readGrantedNamespace, FORMS.label).schema, 'shop', { atLeast: 1 }), {
-    example: '[shop, billing]',
-    description: 'The exact names of the namespaces.',
-  }),
+const PATHS = {
   read: paths(
     'secret/shared/mail',
     'Paths as for `vault kv get` or `vault read`, so without `data/`. A final `/*` means a folder.',
@@ -173,6 +162,48 @@ const grant = section('Gives namespaces access to paths outside of their folders
     'pki/issue/shop',
     'Paths that take arguments. They can be read too. Not for KV engines.',
   ),
-});
+};
+
+const grantedNamespace = name(readGrantedNamespace, FORMS.label, /^\*$/).schema;
+const serviceAccount = name(readServiceAccount, FORMS.serviceAccount).schema;
+
+const grant = z.pipe(
+  section('Gives pods access to paths outside of their folders.', {
+    namespaces: key(list(grantedNamespace, 'shop', { atLeast: 1 }), {
+      example: '[shop, billing]',
+      description:
+        "The exact names of the namespaces, or `'*'` for every namespace that is served.",
+    }),
+    'service-accounts': key(z.optional(list(serviceAccount, 'ledger', { atLeast: 1 })), {
+      example: '[ledger]',
+      description: 'Limits the grant to the pods of these service accounts.',
+    }),
+    ...PATHS,
+  }),
+  z.transform(({ namespaces, 'service-accounts': serviceAccounts, read, write }) => ({
+    namespaces,
+    ...(serviceAccounts && { serviceAccounts }),
+    read,
+    write,
+  })),
+);
 
 export const grants = single<readonly Grant[]>(z.array(grant));
+
+const group = section('Namespaces that share one role and one folder, such as previews.', {
+  name: key(name(readLabel, FORMS.label).schema, {
+    example: 'previews',
+    description: "The group's role in Vault is `group_NAME`.",
+  }),
+  namespaces: key(list(namespacePattern.schema, "'pr-*'", { atLeast: 1 }), {
+    example: "['pr-*']",
+    description: 'Names, or patterns with a trailing `*`.',
+  }),
+  folder: key(name(readGroupFolder, FORMS.mount).schema, {
+    example: 'previews/web',
+    description: 'The folder in the KV engine to which `./` and `from-vault.NAME` refer.',
+  }),
+  ...PATHS,
+});
+
+export const groups = single<readonly Group[]>(z.array(group));
