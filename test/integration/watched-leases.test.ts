@@ -82,7 +82,7 @@ async function addRuleOf(advice: string): Promise<void> {
   await vault.request('POST', path, { policy: `${data.policy}\n${/path ".*/.exec(advice)?.[0]}` });
 }
 
-test('the doctor advises database-roles, which gets a role without a grant watched', async () => {
+test('the doctor opens no database role to get its leases watched, and database-roles does get them watched', async () => {
   const path = 'database/creds/shop.web';
   const report = await reportOf(path);
   assert.match(
@@ -91,9 +91,12 @@ test('the doctor advises database-roles, which gets a role without a grant watch
   );
 
   const roles = 'namespaceRoles: {mount: prod-pods}';
+  assert.match(
+    await doctor(`${ON}\n${roles}`, report),
+    / → add \{namespaces: \[shop\], prefixes: \[database\/creds\/shop.web\]\} to rollouts.paths/,
+  );
   const advice =
-    / → list database under database-roles in access.yaml, and run kubernetes-vault apply -f access.yaml$/;
-  assert.match(await doctor(`${ON}\n${roles}`, report), advice);
+    / → if access.yaml lists database under database-roles, run kubernetes-vault apply -f access.yaml. Otherwise, /;
   const config = `rollouts: {enabled: true, leaseMounts: [database]}\n${roles}`;
   const [ofMount = '', ofPod = ''] = (await doctor(config, report)).split('\n');
   assert.match(ofMount, advice);

@@ -35,9 +35,12 @@ export function setUpAgain(
   return advise`run ${runnable(print)}${caveat}, then apply that file, and upgrade the chart with the values that it outputs`;
 }
 
-/** The remedy for the rules with which each namespace uses the roles `NAMESPACE.*` of a database engine. */
-export function allowDatabaseRoles(mount: string, setup: KnownSetup): Advice {
-  return advise`list ${mount} under database-roles in access.yaml, and ${setUpAgain(setup, { needsFile: true })}`;
+/**
+ * The remedy if the rules for one of `rollouts.leaseMounts` are missing. The user's own values may list the mount, and
+ * adding it to `database-roles` would then let every namespace use its roles `NAMESPACE.*`.
+ */
+export function restoreDatabaseRoles(mount: string, setup: KnownSetup, otherwise: string): Advice {
+  return advise`if access.yaml lists ${mount} under database-roles, ${setUpAgain(setup, { needsFile: true })}. Otherwise, ${otherwise}`;
 }
 
 /** The remedy if Vault denies the controllers a namespace's role. An older CLI writes a rule that OpenBao 2.7.4 can't match. */

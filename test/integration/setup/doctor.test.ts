@@ -90,8 +90,7 @@ test('the doctor accepts database-roles, and reports a missing engine or rule', 
         rollouts: true,
       })
     ).join('\n');
-  const remedy =
-    '→ list database under database-roles in access.yaml, and run kubernetes-vault apply';
+  const remedy = '→ if access.yaml lists database under database-roles, run kubernetes-vault apply';
   await vault.request('POST', 'sys/mounts/database', { type: 'database' });
   assert.match(
     await found(),

@@ -1,6 +1,7 @@
 /** Whether Vault still has the leases of a pod with rollouts, and whether the leader would notice their revocation. */
 
 import {
+  type GrantedLease,
   type GrantSettings,
   grantedLeases,
   mountOfOwnRole,
@@ -15,7 +16,7 @@ import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { isConfigured } from '../../../shared/wire/grant.ts';
 import { fitNames } from '../../../shared/wire/secret-problem.ts';
-import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import {
   type LeaseMark,
   leaseListPath,
@@ -35,7 +36,7 @@ const PLAIN_PATH = /^[\w@-][\w@.-]*(?:\/[\w@-][\w@.-]*)*$/;
 
 interface Deps {
   readonly settings: GrantSettings;
-  /** Is called only for a lease that the leader would list, or that the access file can cover. */
+  /** Is called only for a lease that the leader would list. */
   readonly connect: () => Promise<VaultClient | undefined>;
 }
 
@@ -91,8 +92,7 @@ async function examineLease(
   const lease = grantedLeases(settings, pod.namespace, held).find((one) => one.path === path);
   if (lease === undefined) {
     const cause = 'no grant or setting names its path for this namespace';
-    const remedy = await remedyInAccessFile(deps, found, prefix + path);
-    return unwatched(path, cause, ifPlain(remedy ?? howToWatch(pod.namespace, prefix, path)));
+    return unwatched(path, cause, ifPlain(howToWatch(settings, pod.namespace, prefix, path)));
   }
 
   const it = about(CHECK, sanitize(path));
@@ -103,10 +103,7 @@ async function examineLease(
   if (isVaultError(listed)) {
     const remedy =
       listed.kind === 'denied'
-        ? ifPlain(
-            (await remedyInAccessFile(deps, found, prefix + path)) ??
-              allowLeaseList(lease.listPath),
-          )
+        ? ifPlain(await howToAllowList(vault, settings, pod.namespace, prefix + path, lease))
         : 'check that Vault is healthy, and that the role has at most 30,000 leases';
     return unwatched(path, `the controllers can't list it (${listed.detail})`, remedy);
   }
@@ -115,30 +112,33 @@ async function examineLease(
   return it.failed('this lease has expired or was revoked', remedy);
 }
 
-/**
- * Undefined unless the access file can get the lease watched without opening it to further pods. The key
- * `database-roles` would give a namespace the database role of a pod that has a role for one app.
- */
-async function remedyInAccessFile(
-  { settings: { namespaceRoles }, connect }: Deps,
-  { pod }: Pod,
+/** `apply` writes the rule for a path that the access file has. No advice adds a path there, which would open it to pods. */
+async function howToAllowList(
+  vault: VaultClient,
+  { namespaceRoles, rollouts }: GrantSettings,
+  namespace: string,
   path: string,
-): Promise<Remedy | undefined> {
-  if (namespaceRoles === undefined) return undefined;
-  const { namespace, usesNamespaceRole, approle } = pod;
-  const isGranted = isConfigured({ namespace, read: [path], write: [] }, namespaceRoles.grants);
-  const hasSharedPolicy = usesNamespaceRole && !approle?.includes('.');
-  const mount = hasSharedPolicy ? mountOfOwnRole(namespace, path) : undefined;
-  if (!isGranted && mount === undefined) return undefined;
-  const vault = await connect();
-  const remembered = vault && (await withSetupCommand(vault, namespaceRoles).catch(givenUp));
-  const setup = remembered instanceof GaveUpError ? namespaceRoles : (remembered ?? namespaceRoles);
-  return mount === undefined || isGranted ? setUpAgain(setup) : allowDatabaseRoles(mount, setup);
+  { listPath }: GrantedLease,
+): Promise<Remedy> {
+  const ownRule = allowLeaseList(listPath);
+  if (namespaceRoles === undefined) return ownRule;
+  const remembered = await withSetupCommand(vault, namespaceRoles).catch(givenUp);
+  const setup = remembered instanceof GaveUpError ? namespaceRoles : remembered;
+  if (isConfigured({ namespace, read: [path], write: [] }, namespaceRoles.grants))
+    return setUpAgain(setup);
+  const mount = rollouts.leaseMounts.find((one) => one === mountOfOwnRole(namespace, path));
+  return mount === undefined ? ownRule : restoreDatabaseRoles(mount, setup, ownRule);
 }
 
 /** @param prefix the pod's Vault namespace, relative to that of the controllers */
-function howToWatch(namespace: string, prefix: string, path: string): string {
-  const mount = prefix === '' ? mountOfOwnRole(namespace, path) : undefined;
+function howToWatch(
+  { namespaceRoles }: GrantSettings,
+  namespace: string,
+  prefix: string,
+  path: string,
+): string {
+  // With namespace roles, `rollouts.leaseMounts` belongs to the access file's `database-roles`.
+  const mount = prefix === '' && !namespaceRoles ? mountOfOwnRole(namespace, path) : undefined;
   if (mount !== undefined)
     return `add ${mount} to rollouts.leaseMounts in the chart's values, and ${allowLeaseList(leaseListPath(`${mount}/creds/*`))}`;
   const entry = `{namespaces: [${namespace}], prefixes: [${prefix}${path}]}`;

@@ -3,7 +3,7 @@ import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { allows, type Capabilities, readCapabilities } from '../../../shared/vault/token.ts';
-import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
 import { example } from '../../common/access/policy-matching.ts';
@@ -105,9 +105,10 @@ export async function examineLeaseMounts(
     if (mayListLeases(granted[0]))
       return leases.ok(`the token's policies allow listing the leases of ${roles}`);
     const reason = `the controller's token has no permission to list the leases of ${roles}, so a pod whose lease is revoked is not replaced`;
+    const byHand = allowLeaseList(leaseListPath(roles));
     const remedy = namespaceRoles
-      ? allowDatabaseRoles(mount, await withSetupCommand(vault, namespaceRoles))
-      : allowLeaseList(leaseListPath(roles));
+      ? restoreDatabaseRoles(mount, await withSetupCommand(vault, namespaceRoles), byHand)
+      : byHand;
     return leases.warning(reason, remedy);
   };
   return await Promise.all(

@@ -2,7 +2,7 @@
 
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { EARLIER_MARK, EARLIER_RULES } from '../../common/access/marks.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
 import {
@@ -116,7 +116,7 @@ function checkDatabaseRoles(
   const reason = `the policy ${name} has no rule that lets a namespace read ${denied.join(' or ')}`;
   return it.warning(
     reason,
-    advise`${allowDatabaseRoles(mount, roles)}. If namespaces must not have that access, replace rollouts.leaseMounts with rollouts.paths`,
+    restoreDatabaseRoles(mount, roles, 'replace rollouts.leaseMounts with rollouts.paths'),
   );
 }
 

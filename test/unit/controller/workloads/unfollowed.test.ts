@@ -260,7 +260,7 @@ test('the status lists what is stuck, outdated and rolling', async () => {
   assert.doesNotMatch(text, /quiet/);
 });
 
-test("the remedy for a path without a grant fits what manages the installation's Vault", async () => {
+test('the remedy for a path that is not watched gives no pod access to it', async () => {
   const { world } = await aRunningWorkload({ secrets: ['apps/bank/key'] });
   const remedies = (setup?: KnownSetup) =>
     world
@@ -268,7 +268,8 @@ test("the remedy for a path without a grant fits what manages the installation's
       .flatMap((workload) => problemsOf(workload, setup))
       .map(({ remedy }) => String(remedy))
       .join();
-  assert.match(world.events().join(), /run kubernetes-vault apply -f access\.yaml;/);
-  assert.match(remedies({ managedBy: 'terraform' }), /--output terraform .* upgrade the chart/);
-  assert.equal(remedies(), 'add them to rollouts.paths in the chart');
+  for (const text of [world.events().join(), remedies({ managedBy: 'terraform' }), remedies()]) {
+    assert.match(text, /rollouts\.paths .* metadata/);
+    assert.doesNotMatch(text, /grants|access\.yaml/);
+  }
 });

@@ -59,11 +59,10 @@ export const WARNINGS = {
     `${UNNOTICED}, because the pod's init container has not reported where Vault lists it, as with a token or a lease in another Vault namespace`,
     forApp`${USE_RESTART_REMEDY}`,
   ]),
-  'lease-not-granted': row(PLATFORM, (_, { setup }) => [
+  // The pod already has the lease, so a grant would only open its path to other pods.
+  'lease-not-granted': row(PLATFORM, () => [
     `${UNNOTICED}, because the controllers do not watch its path for this namespace, or the pod uses another Vault`,
-    setup
-      ? forPlatform`in access.yaml, add the path to grants or its mount to database-roles, and ${setUpAgain(setup, { needsFile: true })}; without a namespace role, add the path to rollouts.paths instead (${LEASES_PAGE})`
-      : forPlatform`add the path to rollouts.paths, or its mount to rollouts.leaseMounts in the chart (${LEASES_PAGE})`,
+    forPlatform`add the path to rollouts.paths in the chart's values, and let the controllers list its leases, which gives no pod any access (${LEASES_PAGE})`,
   ]),
   'lease-unreadable': row(PLATFORM, ({ path, error }: Unreadable, { setup }) => [
     `${UNNOTICED}, because the controllers cannot list ${path} (${error})`,
@@ -102,12 +101,10 @@ export const WARNINGS = {
     forApp`put the values into fewer secrets, or ${USE_RESTART_REMEDY}`,
   ]),
   // This message names no path. The paths come from the pod, and the controllers do not repeat such untrusted text
-  // unless the path is allowed for the pod's namespace.
+  // unless the path is allowed for the pod's namespace. The pod has read them, so a grant would only open them to others.
   'not-granted': row(PLATFORM, (_, { setup }) => [
     'changes to some secrets start no rollout, because the controllers do not watch their paths for this namespace',
-    setup
-      ? forPlatform`list them under grants in access.yaml, and ${setUpAgain(setup, { needsFile: true })}; without a namespace role, add them to rollouts.paths instead`
-      : forPlatform`add them to rollouts.paths in the chart`,
+    forPlatform`add them to rollouts.paths in the chart's values, and let the controllers read their metadata, which gives no pod any access (docs/how-to/named-approles.md#${setup ? 'rollouts-for-an-app-with-its-own-role' : 'enable-rollouts'})`,
   ]),
   'too-many': row(APP, ({ limit }: { limit: number }) => [
     `changes to some secrets start no rollout, because the namespace has more than ${limit} paths`,
