@@ -4,6 +4,7 @@ import { parseLines } from '../../src/pod/secrets/plan/grammar.ts';
 import { parseVariableLine } from '../../src/pod/secrets/plan/variable-line.ts';
 import { explainReadError } from '../../src/pod/secrets/read/read-errors.ts';
 import { requestFor, WOULD_OVERWRITE } from '../../src/pod/secrets/read/request.ts';
+import { compileGlob } from '../../src/shared/base/pattern.ts';
 import { Secret } from '../../src/shared/base/secret.ts';
 import { LateError, TIMEOUTS } from '../../src/shared/base/timeouts.ts';
 import {
@@ -16,6 +17,7 @@ import { diagnose } from '../../src/shared/wire/diagnosis.ts';
 import { isMissing, type Mistake, type MistakeKind } from '../../src/shared/wire/mistakes.ts';
 import { EXAMPLE_FOLDER } from '../../src/shared/wire/namespace-folder.ts';
 import { oldKubeletProblem } from '../../src/shared/wire/old-kubelet.ts';
+import type { KnownSetup } from '../../src/shared/wire/setup-remedy.ts';
 import {
   encodeFailure,
   type FailureReason,
@@ -83,12 +85,27 @@ const MISTAKES: Readonly<
   'no-controller': [{}],
 };
 
-function reported(sample: string, error: InitError, pod: PodRef = NAMESPACE_POD): Message[] {
-  return eventOf(sample, {
-    kind: 'init-waiting',
-    pod,
-    failure: parseFailure(encodeFailure(error)),
-  });
+const SETUP: KnownSetup = {
+  folder: 'secret/apps',
+  namespaces: [compileGlob('*')],
+  grants: [
+    { namespaces: ['shop'], serviceAccounts: ['ledger'], read: ['secret/private/key'], write: [] },
+  ],
+};
+
+const IN_GROUP: KnownSetup = {
+  ...SETUP,
+  groups: [{ name: 'stores', namespaces: ['sh*'], folder: 'secret/stores', read: [], write: [] }],
+};
+
+function reported(
+  sample: string,
+  error: InitError,
+  pod: PodRef = NAMESPACE_POD,
+  setup = SETUP,
+): Message[] {
+  const failure = parseFailure(encodeFailure(error));
+  return eventOf(sample, { kind: 'init-waiting', pod, failure }, setup);
 }
 
 function mistaken(...mistakes: readonly Mistake[]): InitError {
@@ -104,21 +121,30 @@ const missing = (secret: string): Mistake => ({
   path: folder + secret,
 });
 
-function failedRead(typed: string, error: VaultError): InitError {
+function failedRead(typed: string, error: VaultError, approle = 'shop'): InitError {
   const serviceAccountLogin = {
     gets: 'role-id',
     mount: '',
     role: '',
     jwtFile: '',
-    folder,
+    namespace: 'shop',
+    folder: approle === 'shop' ? folder : 'secret/stores/',
   } as const;
   return explainReadError(error, requestFor(typed), undefined, {
-    role: 'shop',
+    role: approle,
     serviceAccountLogin,
   });
 }
 
-const denied = (typed: string) => failedRead(typed, new FinalVaultError('denied', '', ''));
+const DENIAL = new FinalVaultError('denied', '', '');
+const denied = (typed: string) => failedRead(typed, DENIAL);
+const deniedInGroup = (sample: string, typed: string) =>
+  reported(
+    sample,
+    failedRead(typed, DENIAL, 'group_stores'),
+    { ...NAMESPACE_POD, approle: 'group_stores' },
+    IN_GROUP,
+  );
 
 function badLine(line: string): InitError {
   const problem = parseLines(line, 'variable', parseVariableLine).problems[0]?.problem ?? '';
@@ -226,7 +252,18 @@ export const POD_REPORTS: readonly Section[] = [
         ...NAMESPACE_POD,
         outlastsCorrection: true,
       }),
+      ...reported('secret-denied, with the account default', denied('secret/shared/mail'), {
+        ...NAMESPACE_POD,
+        serviceAccount: 'default',
+      }),
+      ...reported("secret-denied, another account's", denied('secret/private/key')),
+      ...reported('secret-denied, with an outdated role', denied('secret/private/key'), {
+        ...NAMESPACE_POD,
+        serviceAccount: 'ledger',
+      }),
+      ...deniedInGroup('secret-denied, in a group', 'secret/shared/mail'),
       ...reported('no grant can allow it', denied('identity/oidc/token/app')),
+      ...deniedInGroup('no grant can allow it, in a group', 'identity/oidc/token/app'),
       ...reported('login-refused, with vault-role', refusedLogin, OWN_LOGIN_POD),
       ...eventOf('silent, with vault-role', {
         kind: 'init-waiting',

@@ -20,6 +20,7 @@ import { INTERCEPTIONS } from '../../src/shared/wire/problems/starting/delays.ts
 import { MISSING_CAUSES } from '../../src/shared/wire/problems/starting/missing-container.ts';
 import type { Symptom, SymptomOf } from '../../src/shared/wire/problems/starting-pods.ts';
 import type { Result } from '../../src/shared/wire/push-answer.ts';
+import type { KnownSetup } from '../../src/shared/wire/setup-remedy.ts';
 import { namedRole, namespaceRole } from '../../test/support/delivery/roles.ts';
 import { keysOf, type Message, type Section, sampleName, writtenBy } from './section.ts';
 
@@ -32,8 +33,8 @@ export const POD: PodRef = {
 };
 export const NAMESPACE_POD: PodRef = { ...POD, approle: 'shop', usesNamespaceRole: true };
 
-export function eventOf(sample: string, report: DeliveryReport): Message[] {
-  const notice = eventForReport(report, { managedBy: 'script' });
+export function eventOf(sample: string, report: DeliveryReport, setup?: KnownSetup): Message[] {
+  const notice = eventForReport(report, { managedBy: 'script', ...setup });
   const messages = writtenBy(sample, ({ write }) => notice && write(notice));
   return messages.map((message) => ({ ...message, report }));
 }
@@ -117,11 +118,13 @@ const DELAYS: {
     { variant: 'token-invalid', cause: 'token-invalid', detail: DENIED },
     ...TIMEOUTS.map((cause) => ({ detail: TIMEOUT_WORDS[cause], cause })),
   ],
-  'role-missing': [role, namespaceRole('shop.ledger')].map((one) => ({
-    role: one,
-    hasMount: true,
-    detail: fromVault(404, `role "${one.name}" does not exist`),
-  })),
+  'role-missing': [role, namespaceRole('shop.ledger'), namespaceRole('group_previews')].map(
+    (one) => ({
+      role: one,
+      hasMount: true,
+      detail: fromVault(404, `role "${one.name}" does not exist`),
+    }),
+  ),
   'role-denied': [role, namespaceRole('shop')].map((one) => ({ role: one, detail: DENIED })),
   'role-rejected': [{ role, detail: fromVault(400, 'bind_secret_id is not set on the role') }],
   'mount-missing': [{ role: namespaceRole('shop'), detail: '' }],

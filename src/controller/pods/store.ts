@@ -195,8 +195,14 @@ export class PodStore {
   #withFailure(stored: StoredPod, facts: WatchedPod): StoredPod {
     const { state } = stored;
     if (state.kind !== 'failed' || state.cause === undefined) return stored;
-    const { namespace, approle, vaultRole, usesNamespaceRole = false } = facts;
-    const pod = { namespace, approle, usesNamespaceRole, ...(vaultRole && { vaultRole }) };
+    const { namespace, serviceAccount, approle, vaultRole, usesNamespaceRole = false } = facts;
+    const pod = {
+      namespace,
+      serviceAccount,
+      approle,
+      usesNamespaceRole,
+      ...(vaultRole && { vaultRole }),
+    };
     const key = JSON.stringify([state.cause, pod]);
     const setup = this.#deps.settings.namespaceRoles;
     const shared = this.#failures.get(key) ?? {

@@ -9,6 +9,8 @@ import { isVaultError, RetryableVaultError } from '../../shared/vault/client/vau
 import { readCredential, UnreadableCredentialError } from '../../shared/vault/own-token/sources.ts';
 import { RefusedLoginError } from '../../shared/vault/refused-login.ts';
 import { type ClientToken, loginKubernetes } from '../../shared/vault/token.ts';
+import { isAssignedRole } from '../../shared/wire/role-name.ts';
+import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import type { OwnPod } from '../context/pod.ts';
 import type { Server } from '../server/server.ts';
@@ -46,6 +48,13 @@ const OF_THE_MOUNT: readonly VaultError['reason'][] = [
   'not-configured',
 ];
 
+const OF_THE_ROLE: readonly VaultError['reason'][] = [
+  'role-missing',
+  'subject-not-bound',
+  'namespace-claim-not-bound',
+  'claim-not-bound',
+];
+
 /**
  * Makes one login request with the service account token. The token's file is read each time, because the kubelet
  * rotates it.
@@ -54,7 +63,7 @@ const OF_THE_MOUNT: readonly VaultError['reason'][] = [
 export async function requestToken(
   { readFile, log }: Pick<OwnPod, 'readFile' | 'log'>,
   vault: VaultClient,
-  { mount, role, jwtFile }: ServiceAccountLogin,
+  { gets, mount, role, jwtFile }: ServiceAccountLogin,
   options: CallOptions,
 ): Promise<ClientToken> {
   try {
@@ -71,7 +80,13 @@ export async function requestToken(
     if (!(error instanceof RefusedLoginError)) throw error;
     log.debug({ reason: error.message }, 'Vault has refused the service account token');
     const cause = OF_THE_MOUNT.includes(error.reason) ? 'untrusted-token' : undefined;
-    throw new InitError('login-refused', { text: error.advice, cause }, { cause: error });
+    // `apply` writes these roles, so the usual advice to create or widen one would undo a change of the access file.
+    const isOutdated =
+      gets === 'role-id' && isAssignedRole(role) && OF_THE_ROLE.includes(error.reason);
+    const text = isOutdated
+      ? `the role ${role} is gone or does not admit this pod: re-create the pod, and if it gets the same role, run ${APPLY_COMMAND}`
+      : error.advice;
+    throw new InitError('login-refused', { text, cause }, { cause: error });
   }
 }
 

@@ -21,6 +21,9 @@ export interface ServiceAccountLogin {
   readonly jwtFile: string;
   /** The KV folder that the namespace's role may read, such as `secret/apps/shop/`. It is only used in messages. */
   readonly folder?: string | undefined;
+  /** POD_NAMESPACE and POD_SERVICE_ACCOUNT, also only for messages. */
+  readonly namespace?: string | undefined;
+  readonly serviceAccount?: string | undefined;
 }
 
 /** How the pod logs in, and at which Vault. */
@@ -110,7 +113,12 @@ function withNamespaceRole(
     layout && role && !role.includes('.') ? `${namespaceFolder(layout, role)}/` : undefined;
   return {
     roleId: '',
-    serviceAccountLogin: { ...serviceAccountLogin, folder },
+    serviceAccountLogin: {
+      ...serviceAccountLogin,
+      folder,
+      namespace: reader.text('POD_NAMESPACE'),
+      serviceAccount: reader.text('POD_SERVICE_ACCOUNT'),
+    },
     fixedVault: { ...fixedVault, role },
   };
 }

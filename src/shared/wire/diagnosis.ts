@@ -5,7 +5,7 @@ import { count, fields, text as textOf } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import { TIMEOUTS } from '../base/timeouts.ts';
-import { type MissingGrant, mergeGrants, parseGrant, withGrant } from './grant.ts';
+import { type MissingGrant, mergeGrants, parseGrant, withoutGrant } from './grant.ts';
 import {
   describeMistakes,
   MAX_MISTAKES,
@@ -126,7 +126,7 @@ export function readDiagnosis(
   const grant = parseGrant(sent['grant'], secrets);
   const cause = CAUSES.find((known) => known === sent['cause']);
   const mistakes = parseMistakes(sent['mistakes'], secrets);
-  const text = textOf(sent['text']) ?? message.replace(withGrant('', grant), '');
+  const text = textOf(sent['text']) ?? (grant ? withoutGrant(message) : message);
   return {
     text: fitText(sanitize(text, secrets, 2 * MAX_TEXT_LENGTH)),
     ...(grant && { grant }),

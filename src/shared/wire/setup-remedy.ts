@@ -1,18 +1,22 @@
 /** The remedy for anything that the access file determines, as Events, logs and the doctor give it. */
 
 import { type Advice, advise, runnable } from '../base/advice.ts';
-import type { ConfiguredGrant } from './grant.ts';
+import type { Pattern } from '../base/pattern.ts';
+import type { Access } from './access.ts';
 
 /** For a message from a program that can't know how the installation is managed, such as a pod. */
 export const APPLY_COMMAND = 'kubernetes-vault apply -f access.yaml';
 
 /** What is known about how an installation was set up. The configuration's `namespaceRoles` fits this. */
-export interface KnownSetup {
+export interface KnownSetup extends Partial<Access> {
   readonly managedBy?: 'script' | 'terraform';
-  readonly folder?: string;
-  readonly grants?: readonly ConfiguredGrant[];
+  readonly namespaces?: readonly Pattern[];
   /** The command that Vault remembers. It says `setup`, also after `apply`. Only the doctor reads it. */
   readonly command?: string | undefined;
+}
+
+export function accessIn({ folder = '', grants = [], groups = [] }: KnownSetup = {}): Access {
+  return { folder, grants, groups };
 }
 
 /**
@@ -21,8 +25,8 @@ export interface KnownSetup {
  * @param addedFlags each after a space
  */
 export function setUpAgain(
-  { managedBy, grants = [], command }: KnownSetup = {},
-  { needsFile = grants.length > 0, addedFlags = '' } = {},
+  { managedBy, grants = [], groups = [], command }: KnownSetup = {},
+  { needsFile = grants.length + groups.length > 0, addedFlags = '' } = {},
 ): Advice {
   const remembered = command?.replace(/^kubernetes-vault setup/, '');
   const lacksFile = remembered === undefined || (needsFile && !remembered.includes(' -f '));

@@ -138,6 +138,14 @@ test('several denied paths get one grant, at the end', async () => {
   );
 });
 
+test("a pod whose group's login is gone is re-created, and nobody is told to create that role", async () => {
+  const group = { VAULT_ROLE_ID_LOGIN: 'group_previews' };
+  assert.match(
+    await answer(group),
+    /^login-refused, .*group_previews is gone .*: re-create the pod/,
+  );
+});
+
 test('a denied path is explained by the folder', async () => {
   assert.match(
     await answer({ VAULT_SECRETS: 'a = secret/shop/db' }),

@@ -59,7 +59,10 @@ for (const [name, controller, other] of [
       const eventFor = (version: Version) => {
         const message = version.encodeFailure(new version.InitError(reason, diagnosis));
         const failure = controller.parseFailure(message) ?? assert.fail(message);
-        return { failure, text: controller.inSentences(controller.explain(failure, { pod })) };
+        // A controller of the last release doesn't recognize today's advice at the end of the text, which no Event shows.
+        const hasAdvice = controller === former && failure.grant !== undefined;
+        const read = hasAdvice ? { ...failure, text: '' } : failure;
+        return { read, text: controller.inSentences(controller.explain(failure, { pod })) };
       };
       const event = eventFor(other);
       assert.deepEqual(event, eventFor(controller));

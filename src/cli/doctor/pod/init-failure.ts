@@ -1,6 +1,5 @@
 import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
-import { withGrant } from '../../../shared/wire/grant.ts';
-import { grantRemedy } from '../../../shared/wire/problems/starting/pod-failures.ts';
+import { grantRemedy } from '../../../shared/wire/problems/starting/grant-remedy.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 
 /**
@@ -14,5 +13,5 @@ export function describeInitFailure(
   const { failure } = pod;
   if (failure === undefined) return undefined;
   const remedy = grantRemedy(failure, { pod, setup });
-  return remedy ? `${failure.text}; ${remedy.text}` : withGrant(failure.text, failure.grant);
+  return remedy ? `${failure.text}; ${remedy.text}` : failure.text;
 }

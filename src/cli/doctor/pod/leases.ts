@@ -14,7 +14,8 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import { hasEnded } from '../../../shared/kube/pod-facts.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
-import { isConfigured } from '../../../shared/wire/grant.ts';
+import { reachOf } from '../../../shared/wire/access.ts';
+import { includesGrant } from '../../../shared/wire/grant.ts';
 import { fitNames } from '../../../shared/wire/secret-problem.ts';
 import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import {
@@ -124,7 +125,7 @@ async function howToAllowList(
   if (namespaceRoles === undefined) return ownRule;
   const remembered = await withSetupCommand(vault, namespaceRoles).catch(givenUp);
   const setup = remembered instanceof GaveUpError ? namespaceRoles : remembered;
-  if (isConfigured({ namespace, read: [path], write: [] }, namespaceRoles.grants))
+  if (includesGrant(reachOf(namespaceRoles, namespace), { read: [path], write: [] }))
     return setUpAgain(setup);
   const mount = rollouts.leaseMounts.find((one) => one === mountOfOwnRole(namespace, path));
   return mount === undefined ? ownRule : restoreDatabaseRoles(mount, setup, ownRule);

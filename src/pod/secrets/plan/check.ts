@@ -44,14 +44,16 @@ export function checkSecrets(environment: Environment): { text: string; isGood: 
   if (requests.some(({ request }) => mayNeedDataSegment(request))) {
     text.push('', 'In a policy, KV version 2 paths have data/ after the mount: secret/data/shop.');
   }
-  text.push(...grantLines(requests, environment['POD_NAMESPACE'] || 'NAMESPACE'));
+  text.push(...grantLines(requests, environment));
   const hints = requests.flatMap(pathHints);
   if (hints.length > 0) text.push('', ...hints);
   return { text: `${text.join('\n')}\n`, isGood: true };
 }
 
 /** A rule in the policy that the namespaces' roles share would reach all of them, so such a role needs a grant. */
-function grantLines(requests: readonly RequestedSecret[], namespace: string): string[] {
+function grantLines(requests: readonly RequestedSecret[], environment: Environment): string[] {
+  const namespace = environment['POD_NAMESPACE'] || 'NAMESPACE';
+  const serviceAccount = environment['POD_SERVICE_ACCOUNT'] || 'ACCOUNT';
   const paths = (isWrite: boolean) => {
     const chosen = requests.filter(({ request }) => isWrite === (request.args !== undefined));
     return [...new Set(chosen.map(({ request }) => withoutDataSegment(request.path)))].filter(
@@ -63,7 +65,7 @@ function grantLines(requests: readonly RequestedSecret[], namespace: string): st
   return [
     '',
     `With the namespace's role, change no policy. For paths outside its folder, add this grant and run ${APPLY_COMMAND}:`,
-    `  ${formatGrant({ namespace, read, write })}`,
+    `  ${formatGrant({ namespace, serviceAccount, read, write })}`,
   ];
 }
 

@@ -1,8 +1,10 @@
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { type Diagnosis, diagnose } from '../../../shared/wire/diagnosis.ts';
-import { isGrantable } from '../../../shared/wire/grant.ts';
+import { isGrantable, type MissingGrant } from '../../../shared/wire/grant.ts';
 import type { Mistake } from '../../../shared/wire/mistakes.ts';
+import { ownerOfRole } from '../../../shared/wire/role-name.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
+import type { ServiceAccountLogin } from '../../settings/login-settings.ts';
 import { type Engine, endpointOf, pathsToRead, suggestPath } from './engine.ts';
 import {
   looksLikeAction,
@@ -26,9 +28,10 @@ export function explainDenial(
 ): Diagnosis {
   const request = typed.args ? typed : { ...typed, path: pathsToRead(typed.path, engine)[0] };
   const shown = { path: typed.path, suggestion: suggestPath(typed.path, engine) };
-  // All namespaces' roles share one policy, so no advice may add a rule to that. A role for one app has a dot in its name.
-  if (serviceAccountLogin?.gets === 'role-id' && !role.includes('.'))
-    return explainForNamespace(request, shown, engine, role, serviceAccountLogin.folder);
+  // All roles but those for one app share a policy, so no advice may add a rule to that.
+  const holder = serviceAccountLogin?.gets === 'role-id' && holderOf(role, serviceAccountLogin);
+  if (holder)
+    return explainForAccessFile(request, shown, engine, holder, serviceAccountLogin.folder);
   const rule = rulePath(request, engine);
   const kind = request.args
     ? 'no-update-rule'
@@ -38,14 +41,33 @@ export function explainDenial(
   return { ...diagnose({ kind, ...shown, role, rule }), cause: 'missing-rule' };
 }
 
+/** Whom a grant for the pod would name. */
+type Holder = Omit<MissingGrant, 'read' | 'write'>;
+
+/** Returns undefined for a role for one app, which has no grants. */
+function holderOf(role: string, login: ServiceAccountLogin): Holder | undefined {
+  const owner = ownerOfRole(role);
+  switch (owner.kind) {
+    case 'app':
+      return undefined;
+    case 'group':
+      return { namespace: login.namespace ?? '', group: owner.name };
+    case 'service-account':
+      return { namespace: owner.namespace, serviceAccount: owner.name };
+    case 'namespace':
+      return { namespace: owner.namespace, serviceAccount: login.serviceAccount };
+  }
+}
+
 /** @param folder such as `secret/apps/shop/`, or undefined if the pod was not told */
-function explainForNamespace(
+function explainForAccessFile(
   request: SecretRequest,
   shown: Pick<Mistake, 'path' | 'suggestion'>,
   engine: Engine | undefined,
-  namespace: string,
+  holder: Holder,
   folder: string | undefined,
 ): Diagnosis {
+  const { namespace, group } = holder;
   const path = withoutDataSegment(request.path, engine);
   // On KV version 2, a folder and a grant cover the secrets' values, but not the other endpoints, such as metadata/.
   const isOtherEndpoint = engine?.kvVersion === 2 && path === request.path;
@@ -54,16 +76,17 @@ function explainForNamespace(
   }
   if (isOtherEndpoint || !isGrantable(path)) {
     const question = shown.suggestion ? ` (did you mean ${sanitize(shown.suggestion)}?)` : '';
+    const ownRole = group ? 'the annotation vault-role' : `a role for one app, ${namespace}.APP`;
     const rule = policyLine({ ...request, path: rulePath(request, engine) });
     return {
-      text: `no grant can allow ${sanitize(path)}${question}: use a role for one app, ${namespace}.APP, with a policy of its own: ${rule}`,
+      text: `no grant can allow ${sanitize(path)}${question}: use ${ownRole}, with a policy of its own: ${rule}`,
       cause: 'needs-own-role',
     };
   }
   const mayBeKv = engine ? engine.kvVersion !== undefined : !isOfDynamicEngine(request);
   const meant = folder && mayBeKv ? guessOwnSecret(path, folder, namespace) : undefined;
   const isWrite = request.args !== undefined || (!mayBeKv && needsArguments(request));
-  const grant = { namespace, read: isWrite ? [] : [path], write: isWrite ? [path] : [] };
+  const grant = { ...holder, read: isWrite ? [] : [path], write: isWrite ? [path] : [] };
   const suggestion = meant ?? shown.suggestion;
   return { ...diagnose({ kind: 'no-grant', ...shown, suggestion, folder }), grant };
 }

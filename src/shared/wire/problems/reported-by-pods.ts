@@ -71,7 +71,7 @@ export const REPORTED_BY_PODS = {
   })),
   denied: row(APP_WARNING, () => ({
     message: 'Vault denies access to the secret, so the app keeps the last value',
-    remedy: forPlatform`follow the advice in ${SIDECAR_LOG}, and recreate the pod if you add the namespace's first grant or a new policy for the role`,
+    remedy: forPlatform`follow the advice in ${SIDECAR_LOG}, and recreate the pod if its group has changed, or if you add the first grant of its namespace or service account, or a new policy for the role`,
   })),
   missing: row(APP_WARNING, () => ({
     message: 'the secret is no longer in Vault, so the app keeps the last value',

@@ -114,7 +114,7 @@ const BY_REASON: Readonly<Partial<Record<ProblemReason, Wording>>> = {
   ],
   denied: [
     'Vault denies the writer access to a path that the entry reads',
-    forPlatform`correct the path in the entry, or add a grant for it. Restart the writer if that is its namespace's first grant or a new policy for its role`,
+    forPlatform`correct the path in the entry, or, if its owners agree that every pod in the writer's namespace may read it, add a grant. Restart the writer if that is its namespace's first grant or a new policy for its role`,
   ],
   rejected: [
     "Vault rejects the entry's request",

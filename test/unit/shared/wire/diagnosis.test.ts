@@ -20,7 +20,7 @@ const RULE = 'the policy of the AppRole web needs: path "a/b" { capabilities = [
 const CASES: Record<string, readonly [Diagnosis, string]> = {
   'a grant': [
     { text: 'denied', grant: GRANT },
-    'denied; to allow it, add this line under grants in access.yaml: - {namespaces: [shop], read: [secret/a], write: [pki/b]}',
+    "denied; to allow it, get its owners' consent, and add this line under grants in access.yaml, which opens it to every pod of the namespace: - {namespaces: [shop], read: [secret/a], write: [pki/b]}",
   ],
   'an old kubelet': [
     { text: oldKubeletProblem('v1.34.3', 'vault-env') ?? '', cause: 'old-kubelet' },

@@ -5,6 +5,7 @@ import { hasConnected, isTimeout, type Timeout, timeoutRemedy } from '../../../b
 import { ANNOTATION } from '../../annotations.ts';
 import type { Diagnosis, VaultCause } from '../../diagnosis.ts';
 import { qualifiedName, type Role } from '../../role.ts';
+import { isAssignedRole } from '../../role-name.ts';
 import { repairRoleCreation, setUpAgain } from '../../setup-remedy.ts';
 import type { Team } from '../problem.ts';
 import { CERTIFICATE_REMEDY, POD_WITHOUT_VAULT, SEALED } from './pod-failures.ts';
@@ -67,9 +68,9 @@ export const DELAYS = {
   ),
   'role-missing': stuck<RoleDetails>(
     (it) => ownerIfMistyped(it, it.hasMount),
-    ({ role, detail, hasMount }) => ({
+    ({ role, detail, hasMount }, circumstances) => ({
       message: `Vault has no AppRole "${role.name}"${hasMount ? '' : ` (${detail})`}`,
-      remedy: forPlatform`${role.kind === 'named' ? 'create it' : forVaultAdmin`have a Vault administrator create auth/${role.mount}/role/${role.name}`}, or correct the annotation ${ANNOTATION.approle}`,
+      remedy: remedyForMissingRole(role, circumstances),
       topic: qualifiedName(role),
     }),
   ),
@@ -175,6 +176,14 @@ export const DELAYS = {
 
 function ownerIfMistyped({ wasAccepted }: RoleDetails, looksMistyped = false): Team {
   return looksMistyped && !wasAccepted ? 'app' : 'platform';
+}
+
+function remedyForMissingRole(role: Role, { setup }: Circumstances): Words['remedy'] {
+  const orAnnotation = `or correct the annotation ${ANNOTATION.approle}`;
+  if (role.kind === 'named') return forPlatform`create it, ${orAnnotation}`;
+  return isAssignedRole(role.name)
+    ? forVaultAdmin`re-create the pod, so that it gets the role that access.yaml gives it now; if it gets the same one, have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`
+    : forVaultAdmin`have a Vault administrator create auth/${role.mount}/role/${role.name}, ${orAnnotation}`;
 }
 
 function mountOf(role: RoleDetails['role']): string {

@@ -15,11 +15,11 @@ import {
 import { inSentences, MAX_MESSAGE_LENGTH, quoted } from '../../../base/explanation.ts';
 import { hasConnected, isTimeout, TIMEOUT_WORDS, timeoutRemedy } from '../../../base/timeouts.ts';
 import { type Diagnosis, fitText } from '../../diagnosis.ts';
-import { formatGrant, isConfigured } from '../../grant.ts';
 import { describeMistakes, ownerOfMistake } from '../../mistakes.ts';
 import { RAISE_MEMORY_LIMIT } from '../../raise-memory.ts';
-import { setUpAgain } from '../../setup-remedy.ts';
+import { ownerOfRole } from '../../role-name.ts';
 import type { Team } from '../problem.ts';
+import { grantRemedy, hasRoleFromAccessFile } from './grant-remedy.ts';
 import { type Circumstances, normal, type StartRow, stuck, type Words } from './row.ts';
 
 /** `tokenUsed` comes with an answer to a push. */
@@ -161,16 +161,23 @@ function reported(
 const NO_SHARED_RULE = forApp`move the secret to the namespace's folder or see docs/how-to/access.md, and add no rule to the policy that all namespaces share`;
 
 /** For a path that no grant can allow. Such a role gets neither the namespace's folder nor its grants. */
-const ROLE_FOR_ONE_APP = forVaultAdmin`have a Vault administrator create the app's role, with a policy for all of the pod's secrets, and name the role in the annotation vault-approle (docs/how-to/named-approles.md#a-role-for-one-app); add no rule to the policy that all namespaces share`;
+const ROLE_FOR_ONE_APP = forVaultAdmin`have a Vault administrator create the app's role, which every pod of the namespace can choose, with a policy for all of the pod's secrets, and name the role in the annotation vault-approle (docs/how-to/named-approles.md#a-role-for-one-app); add no rule to the policy that all namespaces share`;
+
+/** A group's namespaces have no roles of their own. */
+const ROLE_OUTSIDE_GROUP = forVaultAdmin`have a Vault administrator create a role for the pod's service account at a Kubernetes or JWT auth method, and name it in the annotation vault-role (docs/how-to/named-approles.md#an-existing-role); add no rule to the policy that all namespaces share`;
+
+function roleOfItsOwn(approle = ''): AssignedAdvice {
+  return ownerOfRole(approle).kind === 'group' ? ROLE_OUTSIDE_GROUP : ROLE_FOR_ONE_APP;
+}
 
 function explainReport(report: Report, circumstances: Circumstances, usual: Wording): Words {
   const { text, cause } = report;
-  const { pod } = circumstances;
+  const { pod = {} } = circumstances;
   // The remedy for a missing grant is that grant. If the fields lack it, only the text has it.
   const lacksGrant = !report.grant && report.mistakes?.some(({ kind }) => kind === 'no-grant');
   const mistakes = lacksGrant ? undefined : report.mistakes;
   const grant = grantRemedy(report, circumstances);
-  const hasSharedPolicy = pod?.usesNamespaceRole && !pod.approle?.includes('.');
+  const hasSharedPolicy = hasRoleFromAccessFile(pod);
   const wantsSharedRule =
     hasSharedPolicy &&
     (mistakes?.some(({ kind }) => kind.endsWith('-rule')) ??
@@ -185,7 +192,7 @@ function explainReport(report: Report, circumstances: Circumstances, usual: Word
   const { message, remedy: ownRemedy } = (cause && PLATFORM_CAUSES[cause]) ?? usual;
   const needsOwnRole = hasSharedPolicy && cause === 'needs-own-role';
   const remedy = needsOwnRole
-    ? ROLE_FOR_ONE_APP
+    ? roleOfItsOwn(pod.approle)
     : (grant ?? (wantsSharedRule ? NO_SHARED_RULE : ownRemedy));
   if (typeof remedy === 'string')
     return { message, remedy: asking(remedy, `it reports ${quoted(text)}`) };
@@ -208,24 +215,6 @@ function explainMistakes(diagnosis: Diagnosis, lastStep: AssignedAdvice | undefi
     { ...diagnosis, mistakes: mistakes.slice(0, -1), more: more + 1 },
     lastStep,
   );
-}
-
-export function grantRemedy(
-  { grant }: Diagnosis,
-  { pod = {}, setup }: Circumstances,
-): AssignedAdvice | undefined {
-  // A pod may suggest a grant only for its own namespace.
-  if (!pod.usesNamespaceRole || grant === undefined || grant.namespace !== pod.namespace)
-    return undefined;
-  // Only Terraform can't look up the KV engines in Vault.
-  const ownEngine = `${setup?.folder?.split('/')[0]}/`;
-  const engines =
-    setup?.managedBy === 'terraform' && grant.read.some((path) => !path.startsWith(ownEngine))
-      ? 'list any other KV engine and its version under engines, '
-      : '';
-  if (isConfigured(grant, setup?.grants ?? []))
-    return forVaultAdmin`the grant is in access.yaml, but not in effect in Vault: ${engines && `${engines}and `}have a Vault administrator ${setUpAgain(setup)}`;
-  return forVaultAdmin`correct the path, or add "${formatGrant(grant)}" under grants in access.yaml, ${engines}and have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`;
 }
 
 function loginRemedy({ pod }: Circumstances): Wording['remedy'] {

@@ -8,6 +8,7 @@ export interface Circumstances {
   readonly pod?: {
     readonly namespace?: string;
     readonly name?: string;
+    readonly serviceAccount?: string | undefined;
     readonly approle?: string | undefined;
     readonly vaultRole?: string;
     readonly usesNamespaceRole?: boolean;

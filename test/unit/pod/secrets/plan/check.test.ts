@@ -29,7 +29,7 @@ With a role of the app's own, its policy needs:
   path "pki/issue/web" { capabilities = ["update"] }
 
 With the namespace's role, change no policy. For paths outside its folder, add this grant and run kubernetes-vault apply -f access.yaml:
-  - {namespaces: [NAMESPACE], read: [database/creds/shop], write: [pki/issue/web]}
+  - {namespaces: [NAMESPACE], service-accounts: [ACCOUNT], read: [database/creds/shop], write: [pki/issue/web]}
 `,
   });
   const { text } = checkSecrets({ VAULT_SECRETS: 'a = secret/shop' });
@@ -42,7 +42,7 @@ test('the grant names the pod’s namespace, and has neither data/ nor a path th
   const random = 'b = sys/policies/password/a/generate';
   assert.match(
     check(`a = secret/data/shared/mail\n${random}`),
-    /^ {2}- \{namespaces: \[shop\], read: \[secret\/shared\/mail\]\}$/m,
+    /^ {2}- \{namespaces: \[shop\], service-accounts: \[ACCOUNT\], read: \[secret\/shared\/mail\]\}$/m,
   );
   assert.doesNotMatch(check(random), /grant/);
 });

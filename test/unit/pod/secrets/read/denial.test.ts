@@ -50,8 +50,27 @@ test('a path outside the folder gets a grant, and never a rule', () => {
     ['pki/issue/shop', undefined, FOLDER, 'write: [pki/issue/shop]'],
   ] as const) {
     const message = denial(path, engine, folder);
-    assert.ok(message.endsWith(`access.yaml: - {namespaces: [shop], ${lists}}`), message);
+    assert.ok(
+      message.endsWith(`every pod of the namespace: - {namespaces: [shop], ${lists}}`),
+      message,
+    );
     assert.doesNotMatch(message, /capabilities|engines/);
+  }
+});
+
+test("the pod's own advice is as narrow as its role and service account allow", () => {
+  for (const [role, serviceAccount, ending] of [
+    ['shop', 'web', '- {namespaces: [shop], service-accounts: [web], read: [a/b]}'],
+    ['sa_shop_a.b', undefined, '- {namespaces: [shop], service-accounts: [a.b], read: [a/b]}'],
+    ['shop', 'default', 'every pod of the namespace: - {namespaces: [shop], read: [a/b]}'],
+    ['group_stores', 'web', "every pod of the group's namespaces: read: [a/b]"],
+  ] as const) {
+    const login = { gets: 'role-id', mount: 'a', role, jwtFile: '' } as const;
+    const serviceAccountLogin = { ...login, namespace: 'shop', serviceAccount };
+    const request = { path: 'a/b', query: '', args: undefined };
+    const { text, grant } = explainDenial(request, undefined, { role, serviceAccountLogin });
+    assert.equal(grant?.namespace, 'shop');
+    assert.ok(withGrant(text, grant).endsWith(ending), withGrant(text, grant));
   }
 });
 
