@@ -37,6 +37,7 @@ spec:
 
     # ---- 2. THE POD
     # include pieces/pod.yaml
+    # include pieces/assigned-role.yaml
     # include pieces/secret-references.yaml
     # include pieces/rollouts-setting.yaml
     # include pieces/own-request.yaml

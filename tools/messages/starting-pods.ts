@@ -69,6 +69,7 @@ const DETAILS: Readonly<Record<IneligibleReason, string>> = {
   'namespace-not-allowed': 'shop',
   'namespace-of-controllers': 'kubernetes-vault',
   'role-of-another-namespace': 'web',
+  'role-outdated': 'group_previews',
   'sidecar-not-native': 'install',
   'own-login': 'web',
 };

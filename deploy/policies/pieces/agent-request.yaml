@@ -33,6 +33,9 @@
 # How the pod logs in. An app that has moved to an AppRole stays there, and the others keep their role, if they can.
 - name: loginMethod
   expression: "variables.roleId == '' && size(variables.login) > 0 ? 'role' : 'approle'"
+# No such app has the role of a group or a service account.
+- name: assignedRole
+  expression: '{}'
 - name: keepsRole
   expression: variables.loginMethod == 'role'
 # The mounts of the injector's own volume that the pod has declared: [{'path': '/spec/…/volumeMounts/0', 'subPath': 'db'}]

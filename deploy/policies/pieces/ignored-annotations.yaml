@@ -4,6 +4,7 @@
 # include pieces/rollouts-setting.yaml
 
 # include pieces/pod.yaml
+# include pieces/assigned-role.yaml
 
 # include pieces/secret-references.yaml
 

@@ -41,7 +41,8 @@
 # A path for examples, in the folder that the pod may read.
 - name: examplePath
   expression: |-
-    [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
+    'folder' in dyn(variables.assignedRole) ? string(dyn(variables.assignedRole).folder) + '/db'
+    : [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
       .map(layout, layout + (layout.contains('{namespace}') ? '/db' : '/{namespace}/db'))[0].split('{namespace}').join(request.namespace)
 # The advice that several rules share. That on an annotation's syntax has the annotation's name.
 - name: lineAdvice

@@ -81,7 +81,7 @@
 # text is quoted, and src/pod/secrets/plan/references.ts checks it.
 - name: referencesJson
   expression: |-
-    '{"folder":' + strings.quote(variables.fromVault) +
+    '{"folder":' + strings.quote(variables.fromVault == '' ? '' : string(dyn(variables.assignedRole)[?'folder'].orValue(variables.fromVault))) +
     ',"fsGroup":' + string(variables.podSecurityContext.?fsGroup.orValue(-1)) +
     ',"env":[' + variables.envReferences.map(r,
       '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +

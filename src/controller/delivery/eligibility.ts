@@ -11,6 +11,7 @@ import {
 } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { AGENT_INJECT, type UnservedRequest } from '../../shared/kube/unserved-request.ts';
+import { type Group, groupOf } from '../../shared/wire/access.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type {
   REFUSALS,
@@ -20,7 +21,7 @@ import type {
 import { type StartReason, severityOf } from '../../shared/wire/problems/starting-pods.ts';
 import { DEFAULT_INIT_PORT } from '../../shared/wire/push.ts';
 import type { Role } from '../../shared/wire/role.ts';
-import { parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';
+import { ownerOfRole, parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';
 
 /** The address at which a pod's init container listens. */
 export interface PushTarget {
@@ -76,6 +77,7 @@ export interface EligibilityOptions {
 interface NamespaceRoles {
   readonly mount: string;
   readonly namespaces: readonly Pattern[];
+  readonly groups?: readonly Group[];
   /** The port for reverse connections. Without it, or with 0, they are off. */
   readonly reversePort?: number;
   /**
@@ -212,18 +214,26 @@ function authorizeNamedRole(
  * and only a service account of that namespace can read the role_id.
  */
 function authorizeNamespaceRole(
-  { namespace }: PodFacts,
+  { namespace, serviceAccount }: PodFacts,
   name: RoleName,
   { namespaceRoles: roles }: EligibilityOptions,
 ): Role | Ineligible {
   if (roles === undefined) return ineligible('namespace-roles-off');
   if (namespace === roles.ownNamespace) return ineligible('namespace-of-controllers', namespace);
-  if (!anyMatches(roles.namespaces, namespace)) {
+  const group = groupOf(roles.groups ?? [], namespace);
+  const owner = ownerOfRole(name);
+  const allowed: Role = { kind: 'namespace', name, mount: roles.mount };
+  if (owner.kind === 'group') {
+    return owner.name === group?.name ? allowed : ineligible('role-outdated', name);
+  }
+  if (group === undefined && !anyMatches(roles.namespaces, namespace)) {
     return ineligible('namespace-not-allowed', namespace);
   }
-  // A namespace's name cannot contain dots, so the role `shop.ledger` can only belong to the namespace `shop`.
-  if (name.split('.', 1)[0] !== namespace) return ineligible('role-of-another-namespace', name);
-  return { kind: 'namespace', name, mount: roles.mount };
+  if (owner.namespace !== namespace) return ineligible('role-of-another-namespace', name);
+  if (owner.kind === 'app') return allowed;
+  // A service account's role needs no entry in the configuration: a running pod keeps it after its last grant has gone.
+  const isOfOtherAccount = owner.kind === 'service-account' && owner.name !== serviceAccount;
+  return group || isOfOtherAccount ? ineligible('role-outdated', name) : allowed;
 }
 
 function needsCredential(facts: PodFacts): boolean {

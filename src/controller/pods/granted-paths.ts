@@ -2,7 +2,7 @@ import { compact } from '../../shared/base/compact.ts';
 import type { Pattern } from '../../shared/base/pattern.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
-import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
+import { groupOf, reachOf } from '../../shared/wire/access.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import { namespacePath } from '../../shared/wire/vault-address.ts';
 import {
@@ -130,12 +130,10 @@ function grantedPaths({ namespaceRoles, rollouts }: GrantSettings, namespace: st
   const configured = rollouts.paths
     .filter(applies)
     .flatMap(({ prefixes }) => prefixes.flatMap((prefix) => [prefix, `${prefix}/*`]));
-  if (namespaceRoles === undefined || !applies(namespaceRoles)) return configured;
-  const folder = namespaceFolder(namespaceRoles.folder, namespace);
-  const granted = namespaceRoles.grants
-    .filter(({ namespaces }) => namespaces.includes(namespace))
-    .flatMap(({ read, write }) => [...read, ...write]);
-  return [...configured, folder, `${folder}/*`, ...granted];
+  if (namespaceRoles === undefined) return configured;
+  if (!applies(namespaceRoles) && !groupOf(namespaceRoles.groups, namespace)) return configured;
+  const { folder, read, write } = reachOf(namespaceRoles, namespace);
+  return [...configured, folder, `${folder}/*`, ...read, ...write];
 }
 
 /**

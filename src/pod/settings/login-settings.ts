@@ -5,7 +5,7 @@
 
 import { credentialProblem, type ReadFile } from '../../shared/base/user-text.ts';
 import { namespaceFolder, parseLayout } from '../../shared/wire/namespace-folder.ts';
-import { parseRoleName } from '../../shared/wire/role-name.ts';
+import { ownerOfRole, parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import { type FixedVault, readFixedVault } from './fixed-vault.ts';
 import { type EnvironmentReader, parser } from './variables.ts';
@@ -108,9 +108,7 @@ function withNamespaceRole(
     );
   }
   const layout = reader.parsed('VAULT_KV_FOLDER', parseKvFolder);
-  // A role for a single app, such as shop.ledger, has its own policies and no standard folder.
-  const folder =
-    layout && role && !role.includes('.') ? `${namespaceFolder(layout, role)}/` : undefined;
+  const folder = layout && role && folderOfRole(layout, role);
   return {
     roleId: '',
     serviceAccountLogin: {
@@ -121,6 +119,13 @@ function withNamespaceRole(
     },
     fixedVault: { ...fixedVault, role },
   };
+}
+
+function folderOfRole(layout: string, role: string): string | undefined {
+  const owner = ownerOfRole(role);
+  if (owner.kind === 'group') return `${layout}/`;
+  // A role for a single app, such as shop.ledger, has its own policies and no standard folder.
+  return owner.kind === 'app' ? undefined : `${namespaceFolder(layout, owner.namespace)}/`;
 }
 
 /** Also accepts a full login path such as `auth/kubernetes/login`, which some other Vault clients expect. */

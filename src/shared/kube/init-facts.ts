@@ -4,6 +4,7 @@ import { shortened } from '../base/bounded.ts';
 import { time } from '../base/json.ts';
 import { cleanText, parseBoolean } from '../base/user-text.ts';
 import type { Container, ContainerStatus, PodSpec, PodStatus } from '../wire/kubernetes.ts';
+import { isAssignedRole } from '../wire/role-name.ts';
 import { type Failure, parseFailure } from '../wire/termination.ts';
 
 export interface InitFacts {
@@ -19,6 +20,8 @@ export interface InitFacts {
   readonly sidecarNotNative?: boolean;
   /** The init container sets VAULT_ROLE_ID_LOGIN, so its AppRole is one of the namespace's own. */
   readonly usesNamespaceRole?: boolean;
+  /** The role of a group or a service account, which the admission policy has written into VAULT_APPROLE. */
+  readonly assignedRole?: string;
   /** The init container sets CONTROLLERS_ADDRESS, so it opens reverse connections. */
   readonly connectsToControllers?: boolean;
   /** The init container sets WAIT_FOR_SECRETS, so it may run for long without a word in the pod's status. */
@@ -166,12 +169,14 @@ type Status = Partial<ContainerStatus>;
 
 function factsOf(spec: Container, status: Status, podStatus: PodStatus): InitFacts {
   const keepsRenewing = parseBoolean(variable(spec, 'KEEP_RENEWING')) === true;
+  const role = variable(spec, 'VAULT_APPROLE');
   return {
     initContainer: spec.name,
     initState: containerFacts(spec, status, podStatus),
     ...failureOf(status),
     ...(keepsRenewing && spec.restartPolicy !== 'Always' && { sidecarNotNative: true }),
     ...(variable(spec, 'VAULT_ROLE_ID_LOGIN') !== '' && { usesNamespaceRole: true }),
+    ...(isAssignedRole(role) && { assignedRole: role }),
     ...(variable(spec, 'CONTROLLERS_ADDRESS') !== '' && { connectsToControllers: true }),
     ...(parseBoolean(variable(spec, 'WAIT_FOR_SECRETS')) && { waitsForSecrets: true }),
   };

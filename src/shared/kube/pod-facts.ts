@@ -72,7 +72,11 @@ export function decodePod(json: Pod): PodFacts | undefined {
   const { metadata = {}, spec = {}, status = {} } = json;
   const { uid, name, namespace, annotations = {} } = metadata;
   if (!uid || !name || !namespace) return undefined;
-  const init = decodeInit(settingIn(annotations[ANNOTATION.initContainer]), spec, status);
+  const { assignedRole, ...init } = decodeInit(
+    settingIn(annotations[ANNOTATION.initContainer]),
+    spec,
+    status,
+  );
   const approle = settingIn(annotations[ANNOTATION.approle]);
   const vaultRole = approle === undefined ? settingIn(annotations[ANNOTATION.role]) : undefined;
   const isDefault = init.usesNamespaceRole && vaultRole === undefined;
@@ -85,7 +89,7 @@ export function decodePod(json: Pod): PodFacts | undefined {
     namespace,
     name,
     serviceAccount: spec.serviceAccountName || spec.serviceAccount || 'default',
-    approle: approle ?? (isDefault ? namespace : undefined),
+    approle: approle ?? (isDefault ? (assignedRole ?? namespace) : undefined),
     ...(vaultRole !== undefined && { vaultRole }),
     initPort: settingIn(annotations[ANNOTATION.initPort]),
     phase: status.phase || 'Unknown',

@@ -21,6 +21,20 @@
 {{- with include "kubernetes-vault.reversePort" . -}}
 {{- $_ := printf "%s.%s.svc:%s" (include "kubernetes-vault.fullname" $) $.Release.Namespace . | set $rolesForPods "controllers" -}}
 {{- end -}}
+{{- $groups := list -}}
+{{- range $group := $roles.groups -}}
+{{- range include "kubernetes-vault.injection.names" (list .namespaces) | fromJsonArray -}}
+{{- $groups = append $groups (dict "namespace" . "name" (toString $group.name) "folder" (trimAll "/" $group.folder)) -}}
+{{- end -}}
+{{- end -}}
+{{- $accounts := list -}}
+{{- range $grant := $roles.grants -}}
+{{- range $account := include "kubernetes-vault.injection.names" (list .serviceAccounts) | fromJsonArray -}}
+{{- range include "kubernetes-vault.injection.names" (list $grant.namespaces) | fromJsonArray -}}
+{{- $accounts = append $accounts (printf "sa_%s_%s" . $account) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- $layout := default "secret/apps" $roles.folder | trimAll "/" -}}
 {{- if not (contains "{namespace}" $layout) }}{{ $layout = printf "%s/{namespace}" $layout }}{{ end -}}
 {{- /* An empty setting leaves the default in the policy. */ -}}
@@ -40,6 +54,8 @@
   "minRefresh" (and $injection.minRefresh (toRawJson $injection.minRefresh))
   "login" (and $login.mount (dict "mount" $login.mount "audience" $login.audience "type" $login.type | toRawJson))
   "namespaceRoles" (and $roles.enabled (toRawJson $rolesForPods))
+  "groups" (and $roles.enabled (toRawJson $groups))
+  "serviceAccounts" (and $roles.enabled (uniq $accounts | toRawJson))
   "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
   "kvEngines" (toRawJson $injection.kvEngines)
   "mesh" (toRawJson $injection.mesh)
@@ -79,6 +95,15 @@
 {{- define "kubernetes-vault.injection.text" -}}
 {{- $value := first . -}}
 {{- if kindIs "string" $value }}{{ $value }}{{ else if not (kindIs "invalid" $value) }}{{ toJson $value }}{{ end -}}
+{{- end -}}
+
+{{- /* A list of names as JSON: (list value). As in the controllers' configuration, the value can also be one text with commas. */ -}}
+{{- define "kubernetes-vault.injection.names" -}}
+{{- $names := list -}}
+{{- range kindIs "slice" (first .) | ternary (first .) . -}}
+{{- $names = include "kubernetes-vault.injection.text" (list .) | nospace | splitList "," | compact | concat $names -}}
+{{- end -}}
+{{- toRawJson $names -}}
 {{- end -}}
 
 {{- /* A map as JSON, with texts as values: a quantity can also be a number. */ -}}

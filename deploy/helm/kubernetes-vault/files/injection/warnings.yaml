@@ -144,6 +144,27 @@ spec:
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # A setting, with one entry for each name or pattern of the access file's groups:
+    # [{'namespace': 'pr-*', 'name': 'previews', 'folder': 'secret/previews/web'}]
+    - name: groups
+      expression: '[]'
+    # A setting: the roles of the service accounts that have grants, such as ['sa_pay_ledger'].
+    - name: serviceAccounts
+      expression: '[]'
+    # The role that a pod gets instead of its namespace's: {'name': 'sa_pay_ledger'}, a group's with its 'folder', or {}.
+    # The names are those of src/shared/wire/role-name.ts. A pod could name any other, but Vault gives it only its own role_id.
+    - name: assignedRole
+      expression: |-
+        'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations ? {}
+        : (dyn(variables.groups).filter(one, one.namespace == request.namespace ||
+              (one.namespace.endsWith('*') && request.namespace.startsWith(one.namespace.substring(0, size(one.namespace) - 1))))
+            .map(one, {'name': 'group_' + string(one.name), 'folder': string(one.folder)}) +
+          (size(variables.serviceAccounts) == 0 ? []
+            : [[variables.pod.?spec.?serviceAccountName.orValue(''), variables.pod.?spec.?serviceAccount.orValue(''), 'default']
+                .filter(name, name != '')[0]]
+              .map(name, 'sa_' + request.namespace + '_' + string(name))
+              .filter(role, role in dyn(variables.serviceAccounts)).map(role, {'name': role})) +
+          [{}])[0]
 
     # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
     # is pointed at a volume in memory, and the init container gets a description of what to write there.
@@ -228,7 +249,7 @@ spec:
     # text is quoted, and src/pod/secrets/plan/references.ts checks it.
     - name: referencesJson
       expression: |-
-        '{"folder":' + strings.quote(variables.fromVault) +
+        '{"folder":' + strings.quote(variables.fromVault == '' ? '' : string(dyn(variables.assignedRole)[?'folder'].orValue(variables.fromVault))) +
         ',"fsGroup":' + string(variables.podSecurityContext.?fsGroup.orValue(-1)) +
         ',"env":[' + variables.envReferences.map(r,
           '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
@@ -1205,7 +1226,8 @@ spec:
     # A path for examples, in the folder that the pod may read.
     - name: examplePath
       expression: |-
-        [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
+        'folder' in dyn(variables.assignedRole) ? string(dyn(variables.assignedRole).folder) + '/db'
+        : [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
           .map(layout, layout + (layout.contains('{namespace}') ? '/db' : '/{namespace}/db'))[0].split('{namespace}').join(request.namespace)
     # The advice that several rules share. That on an annotation's syntax has the annotation's name.
     - name: lineAdvice

@@ -190,6 +190,13 @@ export const REFUSALS = {
       forPlatform`remove the annotation ${ANNOTATION.approle}, use a role named NAMESPACE.APP, or specify this AppRole's role_id in authorization.rules or in the pod`,
     ]),
   ),
+  'role-outdated': stuck(
+    'app',
+    refusal((value) => [
+      `the pod has the role "${value}", but the access file gives its namespace and service account a different one`,
+      forApp`delete the pod, so that its replacement gets the current role. If its manifest names the role, remove that, or run kubernetes-vault inject again`,
+    ]),
+  ),
   // Unless such a pod waits for secrets, only an outage keeps it from exiting.
   'own-login': normal(
     (_, { pod, isVaultAway }) => (pod?.waitsForSecrets && !isVaultAway ? 'app' : 'platform'),

@@ -155,6 +155,27 @@ spec:
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
+    # A setting, with one entry for each name or pattern of the access file's groups:
+    # [{'namespace': 'pr-*', 'name': 'previews', 'folder': 'secret/previews/web'}]
+    - name: groups
+      expression: '[]'
+    # A setting: the roles of the service accounts that have grants, such as ['sa_pay_ledger'].
+    - name: serviceAccounts
+      expression: '[]'
+    # The role that a pod gets instead of its namespace's: {'name': 'sa_pay_ledger'}, a group's with its 'folder', or {}.
+    # The names are those of src/shared/wire/role-name.ts. A pod could name any other, but Vault gives it only its own role_id.
+    - name: assignedRole
+      expression: |-
+        'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations ? {}
+        : (dyn(variables.groups).filter(one, one.namespace == request.namespace ||
+              (one.namespace.endsWith('*') && request.namespace.startsWith(one.namespace.substring(0, size(one.namespace) - 1))))
+            .map(one, {'name': 'group_' + string(one.name), 'folder': string(one.folder)}) +
+          (size(variables.serviceAccounts) == 0 ? []
+            : [[variables.pod.?spec.?serviceAccountName.orValue(''), variables.pod.?spec.?serviceAccount.orValue(''), 'default']
+                .filter(name, name != '')[0]]
+              .map(name, 'sa_' + request.namespace + '_' + string(name))
+              .filter(role, role in dyn(variables.serviceAccounts)).map(role, {'name': role})) +
+          [{}])[0]
 
     # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
     # is pointed at a volume in memory, and the init container gets a description of what to write there.
@@ -224,7 +245,7 @@ spec:
     # text is quoted, and src/pod/secrets/plan/references.ts checks it.
     - name: referencesJson
       expression: |-
-        '{"folder":' + strings.quote(variables.fromVault) +
+        '{"folder":' + strings.quote(variables.fromVault == '' ? '' : string(dyn(variables.assignedRole)[?'folder'].orValue(variables.fromVault))) +
         ',"fsGroup":' + string(variables.podSecurityContext.?fsGroup.orValue(-1)) +
         ',"env":[' + variables.envReferences.map(r,
           '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
@@ -577,7 +598,8 @@ spec:
     # A path for examples, in the folder that the pod may read.
     - name: examplePath
       expression: |-
-        [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
+        'folder' in dyn(variables.assignedRole) ? string(dyn(variables.assignedRole).folder) + '/db'
+        : [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
           .map(layout, layout + (layout.contains('{namespace}') ? '/db' : '/{namespace}/db'))[0].split('{namespace}').join(request.namespace)
     # The advice that several rules share. That on an annotation's syntax has the annotation's name.
     - name: lineAdvice
@@ -898,6 +920,18 @@ spec:
         })).flatten()
     - name: old_canInject
       expression: "!('init-container' in variables.old_ourAnnotations || 'kubernetes.io/config.mirror' in variables.old_annotations)"
+    - name: old_assignedRole
+      expression: |-
+        'approle' in variables.old_ourAnnotations || 'role' in variables.old_ourAnnotations ? {}
+        : (dyn(variables.groups).filter(one, one.namespace == request.namespace ||
+              (one.namespace.endsWith('*') && request.namespace.startsWith(one.namespace.substring(0, size(one.namespace) - 1))))
+            .map(one, {'name': 'group_' + string(one.name), 'folder': string(one.folder)}) +
+          (size(variables.serviceAccounts) == 0 ? []
+            : [[variables.old_pod.?spec.?serviceAccountName.orValue(''), variables.old_pod.?spec.?serviceAccount.orValue(''), 'default']
+                .filter(name, name != '')[0]]
+              .map(name, 'sa_' + request.namespace + '_' + string(name))
+              .filter(role, role in dyn(variables.serviceAccounts)).map(role, {'name': role})) +
+          [{}])[0]
     - name: old_definedSecrets
       expression: |-
         ('\n' + variables.old_ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
@@ -947,7 +981,7 @@ spec:
           variables.old_volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
     - name: old_referencesJson
       expression: |-
-        '{"folder":' + strings.quote(variables.fromVault) +
+        '{"folder":' + strings.quote(variables.fromVault == '' ? '' : string(dyn(variables.old_assignedRole)[?'folder'].orValue(variables.fromVault))) +
         ',"fsGroup":' + string(variables.old_podSecurityContext.?fsGroup.orValue(-1)) +
         ',"env":[' + variables.old_envReferences.map(r,
           '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
@@ -1218,10 +1252,27 @@ spec:
           : one.key == 'secrets' || one.name.contains('$(') ? one.name.matches(r'^\S+$') : one.name.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*$'))
     - name: old_namedLines
       expression: variables.old_lineParts.transformList(i, one, [one].filter(same, variables.old_hasValidName[i])).flatten()
+    - name: old_examplePath
+      expression: |-
+        'folder' in dyn(variables.old_assignedRole) ? string(dyn(variables.old_assignedRole).folder) + '/db'
+        : [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
+          .map(layout, layout + (layout.contains('{namespace}') ? '/db' : '/{namespace}/db'))[0].split('{namespace}').join(request.namespace)
+    - name: old_lineAdvice
+      expression: |-
+        {'env': 'write NAME = PATH#FIELD, such as DB_PASSWORD = ' + variables.old_examplePath + '#password',
+          'secrets': 'write FILE = PATH, such as db.json = ' + variables.old_examplePath,
+          'as-secret': 'write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = ' + variables.old_examplePath,
+          'wildcard': 'each environment variable must be listed by name, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
+            'for all fields, request a .env file in vault-secrets',
+          'list': 'write A, B = PATH, without #FIELD, for the fields A and B',
+          'folded': 'this looks like several lines in one, so give each its own line, and in YAML write | instead of >',
+          'multiline': 'write the whole template on one line, up to its last {{ end }}, or move it to a ConfigMap that vault-templates names',
+          'parent': "a path can't have .., so write the full path, such as " + variables.old_examplePath +
+            ". Outside the namespace's folder, it requires a grant"}
     - name: old_malformedNames
       expression: |-
         variables.old_lineParts.transformList(i, one, (
-          !variables.old_hasValidName[i] ? [variables.lineAdvice[one.line.startsWith('{{') ? 'multiline'
+          !variables.old_hasValidName[i] ? [variables.old_lineAdvice[one.line.startsWith('{{') ? 'multiline'
             : one.key == 'env' && one.line.matches(r'^[^=]*\*|^[^\s=#]*/[^\s=#]*$') ? 'wildcard' : one.key]]
           : one.key != 'secrets' ? []
           : one.name.matches(r'^/|//|(^|/)\.(\.|/|$)')
@@ -1239,7 +1290,7 @@ spec:
             ? ["the mode must be within 0664 and readable by the file's owner, such as 0400, 0440 or 0444"]
           : one.source.contains('{{') && words.exists(word, word.matches('^(optional$|base64$|only=)'))
             ? ['remove the option, because a template accepts only a mode']
-          : one.key == 'env' && words.exists(word, word.startsWith('only=')) ? ['remove only=, and ' + variables.lineAdvice.list]
+          : one.key == 'env' && words.exists(word, word.startsWith('only=')) ? ['remove only=, and ' + variables.old_lineAdvice.list]
           : [])[0].map(advice, one.subject + advice)).flatten()
     - name: old_malformedPaths
       expression: |-
@@ -1248,21 +1299,21 @@ spec:
             one.start.matches(r'^([^"\x27]|"[^"\s]*")*\s#[^\s=]*\s') ? ['give a comment its own line, and write #FIELD without a space before it']
             : one.source.matches(r'^["\x27][^"\x27]*$') ? ['remove the quote before the path']
             : path.matches(r'["\x27]') ? (one.source.contains('/') && (one.key != 'env' || one.name.contains(',') || one.source.contains('#'))
-              ? [] : [variables.lineAdvice[one.key]])
+              ? [] : [variables.old_lineAdvice[one.key]])
             : !(size(path) < 400 ? path.matches('[^/]/+[^/]') : one.source.contains('/')) || one.start.matches(r'^[^\s#]*#\s')
-              ? [variables.lineAdvice[one.key]]
+              ? [variables.old_lineAdvice[one.key]]
             : one.start.matches(r'^[^"\x27]*\s=\s|^[^\s#]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#|^\./\S*\s+[\w./-]+=\S*/')
-              ? [variables.lineAdvice.folded]
+              ? [variables.old_lineAdvice.folded]
             : path.matches(r'^[\w+]+:|^/?(v1/[^/]+|ui/vault)/+[^/]')
-              ? ['write only the path, without a URL, v1/ or a prefix such as vault:, as in ' + variables.examplePath]
-            : path.matches(r'(^|/)\.\.(/|$)') ? [variables.lineAdvice.parent]
+              ? ['write only the path, without a URL, v1/ or a prefix such as vault:, as in ' + variables.old_examplePath]
+            : path.matches(r'(^|/)\.\.(/|$)') ? [variables.old_lineAdvice.parent]
             : path.matches(r'[^/]/\.?/+[^/]') ? ['remove the empty part or the . from the middle of the path']
             : one.start.matches(r'^[^"\x27]*\s[A-Za-z][^\s="\x27]*\s')
               ? ['only arguments of the form NAME=VALUE can follow the path; for a space in the name of a field, use a template with index']
             : one.start.matches(r'^(\.|secret|kv)/\S*\s+[\w-]+=') && !path.matches('^[^.].*/(creds|sts|token|issue|sign|encrypt|decrypt)/')
               ? ['remove the arguments, which would overwrite this KV secret, and write PATH?version=3#FIELD to read an older version']
-            : one.key == 'env' ? (one.name.contains(',') ? (hasField ? [variables.lineAdvice.list] : [])
-              : !one.source.contains('#') || one.start.matches(r'^[^\s#]*(#\*)?\s') ? [variables.lineAdvice.wildcard] : [])
+            : one.key == 'env' ? (one.name.contains(',') ? (hasField ? [variables.old_lineAdvice.list] : [])
+              : !one.source.contains('#') || one.start.matches(r'^[^\s#]*(#\*)?\s') ? [variables.old_lineAdvice.wildcard] : [])
             : hasField && (one.name.endsWith('/') || one.options.contains('only='))
               ? ['remove #FIELD, because a directory or only= takes several fields']
             : !one.source.contains('#') && one.options.matches(r'[\[\s]base64[\s\]]') ? ['add #FIELD, because base64 decodes a single field']
@@ -1273,15 +1324,15 @@ spec:
           one.start.matches(r'^([\w-]+/|\./[^\s{]+#)[^\s"\x27{]+ ([^\s"\x27{]+ )+= ') ||
             one.start.matches(r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +\./[^\s#{]+#\w|= +[\w-]+/[\w-]+/)') ||
             one.start.matches(r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) ')
-            ? [variables.lineAdvice.folded]
-          : one.key == 'env' && one.name.contains(',') ? [variables.lineAdvice.list]
+            ? [variables.old_lineAdvice.folded]
+          : one.key == 'env' && one.name.contains(',') ? [variables.old_lineAdvice.list]
           : one.name.endsWith('/') ? ['a template gives a single value, so write the name of a file or key after the slash']
           : !one.source.contains('}}') || (!one.source.contains('end') && one.start.matches(r'^[^{]*\{\{-?\s*(with|if|range)\s'))
-            ? [variables.lineAdvice.multiline]
+            ? [variables.old_lineAdvice.multiline]
           : one.start.matches(r'^[^{]*\{\{-?\s*\.(Release|Values|Chart|Data)\b')
             ? ["if that expression is Helm's, write its value instead, or ./ for the namespace's folder; " +
               'a field requires {{ with secret "PATH" }} before it, and {{ end }} after it']
-          : one.start.matches(r'^[^{]*\{\{-?\s*(with +)?secret +"\.\./') ? [variables.lineAdvice.parent]
+          : one.start.matches(r'^[^{]*\{\{-?\s*(with +)?secret +"\.\./') ? [variables.old_lineAdvice.parent]
           : one.start.matches(r'^[^{]*\{\{-?\s*(with +)?secret +(\x27|[\w.]+/)') ? ['put the path in double quotes']
           : []).map(advice, one.subject + advice)).flatten()
     - name: old_helmEscapes
