@@ -79,11 +79,11 @@ async function apply(
   const { release, managedBy } = await releaseToChange(helm, manager, command.skipHelm, unlock);
 
   const thisRun = commandLine('kubernetes-vault', deps.args);
-  const run = { ...command, thisRun, vaultCli, triesConnection: release !== undefined };
+  const run = { ...command, thisRun, vaultCli, client, triesConnection: release !== undefined };
   const planned = await planChanges(session, plan, run, directory);
   const installer = release && { helm, release, flags: command, client, clock, progress };
   const preview = installer && (await previewRelease(installer, planned));
-  requireConsent(preview?.objections ?? [], run);
+  requireConsent([...planned.objections, ...(preview?.objections ?? [])], run);
 
   const changes = describeChanges(
     [...planned.steps, preview ? [preview] : []],

@@ -2,10 +2,10 @@
 import { isSecretKey } from '../../pod/secrets/plan/references.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
+import { splitKvPath } from '../common/access/grant-policies.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { namespaceFlaw } from '../common/access/options/rules.ts';
-import { splitKvPath } from '../common/access/policies.ts';
 import type { Converted, Difference, Entry } from './entry.ts';
 import { fromExternalSecret } from './external-secret.ts';
 import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';

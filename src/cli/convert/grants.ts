@@ -3,9 +3,9 @@
 import { elements, type Fields, fields, listOf } from '../../shared/base/json.ts';
 import type { Grant } from '../../shared/wire/access.ts';
 import { prefixCovers } from '../../shared/wire/grant.ts';
+import { ownFolderPaths, splitKvPath } from '../common/access/grant-policies.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { withShortPaths } from '../common/access/options/rules.ts';
-import { ownFolderPaths, splitKvPath } from '../common/access/policies.ts';
 import type { Converted, Read } from './entry.ts';
 import type { Release } from './release.ts';
 import { type Place, placesOf, type Use } from './skipped-uses.ts';

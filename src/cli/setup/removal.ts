@@ -1,7 +1,12 @@
 /** Plans the removal of a cluster's auth mounts, policies and entities. It touches no secret. */
 import { elements, fields } from '../../shared/base/json.ts';
 import { clusterMark, SETUP_MARK } from '../common/access/marks.ts';
-import { ENTITIES_PER_REQUEST, namesInVault, type SetupPlan } from '../common/access/plan.ts';
+import {
+  ENTITIES_PER_REQUEST,
+  isPolicyOfRole,
+  namesInVault,
+  type SetupPlan,
+} from '../common/access/plan.ts';
 import { setupRoles } from '../common/access/roles.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
 import type { Permission } from '../common/caller/permissions.ts';
@@ -60,7 +65,7 @@ export async function planRemoval(
 
   const shared = [names.ownRoleId, names.ownFolder, names.controllers];
   const policies = (await session.list('sys/policies/acl')).keys.filter(
-    (name) => shared.includes(name) || name.startsWith(names.grantsPrefix),
+    (name) => shared.includes(name) || isPolicyOfRole(names, name),
   );
   await requirePermissions(
     session,

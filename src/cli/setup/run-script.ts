@@ -10,7 +10,7 @@ import { reportFailure } from '../common/configure/failure.ts';
 import { makeChanges } from '../common/configure/make-changes.ts';
 import { deployAdvice, helmAdvice } from '../common/configure/next-steps.ts';
 import { planChanges } from '../common/configure/plan-changes.ts';
-import { printable } from '../common/configure/refusal.ts';
+import { printable, requireConsent } from '../common/configure/refusal.ts';
 import { commandLine, type RunFlags } from '../common/configure/situation.ts';
 import { planRemoval } from './removal.ts';
 
@@ -60,7 +60,9 @@ export async function runScript(command: ScriptCommand, deps: ScriptDeps): Promi
       return 0;
     }
 
-    const { steps, values, notes, warnings } = await planChanges(session, plan, run, directory);
+    const planned = await planChanges(session, plan, run, directory);
+    const { steps, values, notes, warnings } = planned;
+    requireConsent(planned.objections, run);
     print(describeChanges(steps, verb));
     if (!run.dryRun) {
       await makeChanges(steps, target);

@@ -26,8 +26,34 @@ export const POLICY_MARKER =
 /** Begins the comment above each rule that is kept after a change of the folder. */
 export const EARLIER_MARK = '# An earlier folder';
 
+/** From such a comment to the brace that ends its rule. */
+export const EARLIER_RULE = new RegExp(`^${EARLIER_MARK}.*?(?:^|[\\] ])\\}`, 'gms');
+
 /** For `sed -E`: from such a comment to the brace that ends its rule, which `vault policy fmt` puts on a later line. */
 export const EARLIER_RULES = `/^${EARLIER_MARK}/,/(^|[] ])}/`;
+
+/** Two comments around generated rules that could otherwise be taken for the user's. */
+export interface Marks {
+  readonly begin: string;
+  readonly end: string;
+}
+
+export const SHARED_MARKS: Marks = {
+  begin: '# The grants of every namespace.',
+  end: '# End of the grants of every namespace.',
+};
+
+export const DERIVED_MARKS: Marks = {
+  begin:
+    "# These rules are rewritten at each run. They replace those that go by the role's name in ",
+  end: '# End of those rules.',
+};
+
+export const FORMER_ACCOUNT_MARK =
+  '# This service account has no grant any more. Its role stays until no pod has it.';
+
+/** Begins the comment that lists the policies which a service account's role has because its namespace's role has them. */
+export const INHERITED_MARK = "# The role also has these policies of its namespace's role: ";
 
 /** Begins the comment above the two rules that deny a namespace of the controllers its role_ids. */
 export const NO_ROLE_ID_MARK = "# The controllers' namespace gets none";

@@ -61,6 +61,8 @@ export interface SetupPlan extends Omit<SetupOptions, Replaced> {
   readonly admissionPolicies?: readonly InstalledPolicy[] | undefined;
   /** The namespaces from which the controllers move or have moved, while their release is still there. */
   readonly formerNamespaces?: readonly string[] | undefined;
+  /** The roles of service accounts that have no grant any more. They stay while pods may have them in their specs. */
+  readonly formerServiceAccounts?: readonly string[] | undefined;
   /** For a removal: when the cluster was seen to have no controllers for these mounts, in milliseconds since the Unix epoch. */
   readonly uninstalledAt?: number | undefined;
 }
@@ -109,6 +111,11 @@ export function namesInVault(cluster: string) {
     /** Followed by the role of a service account or group, this is the policy that reads only its role_id. */
     roleIdPrefix: `${cluster}-role-id.`,
   };
+}
+
+/** Whether a policy is one of those that come and go with the entries of the access file. */
+export function isPolicyOfRole(names: ReturnType<typeof namesInVault>, policy: string): boolean {
+  return policy.startsWith(names.grantsPrefix) || policy.startsWith(names.roleIdPrefix);
 }
 
 /** The access file with the mount in each folder, as the controllers get it. */

@@ -1,7 +1,5 @@
-import { namespacePlaceholder, rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
+import { namespacePlaceholder } from '../../../shared/vault/policy-templates.ts';
 import { ROLE_SETTING_PATHS } from '../../../shared/vault/role-settings.ts';
-import type { Grant } from '../../../shared/wire/access.ts';
-import { prefixCovers } from '../../../shared/wire/grant.ts';
 import {
   hasPlaceholder,
   NAMESPACE_PLACEHOLDER,
@@ -9,6 +7,16 @@ import {
 } from '../../../shared/wire/namespace-folder.ts';
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
+import { type AssignedRole, assignedRoles } from './assigned-roles.ts';
+import {
+  assignedPolicy,
+  grantedNamespaces,
+  namespacePolicy,
+  ownFolderPaths,
+  ownFolderPolicy,
+  rule,
+  splitKvPath,
+} from './grant-policies.ts';
 import { COMMAND_MARK, connectionVariables, NO_ROLE_ID_MARK, VARIABLES_MARK } from './marks.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 import { creationLimits } from './role-creation.ts';
@@ -23,6 +31,8 @@ export interface KnownToVault {
   readonly onMetadata: string;
   /** Whether a granted path may begin with a child Vault namespace. `apply` refuses such a path, but Terraform can't tell. */
   readonly mayHaveChildNamespaces?: boolean;
+  /** The lines that follow from what the user has added in Vault. Terraform's policies have no such additions. */
+  readonly carriedOver?: (assigned: AssignedRole) => readonly string[];
 }
 
 export type PolicyPlan = Pick<
@@ -34,6 +44,8 @@ export type PolicyPlan = Pick<
   | 'namespaces'
   | 'engines'
   | 'grants'
+  | 'groups'
+  | 'formerServiceAccounts'
   | 'databaseRoles'
   | 'invocation'
 > & {
@@ -41,24 +53,39 @@ export type PolicyPlan = Pick<
   readonly vault?: SetupPlan['vault'];
 };
 
+/** The names of the policies that follow from the grants and groups. */
+export function policiesOfRoles(plan: PolicyPlan): string[] {
+  const { grantsPrefix, roleIdPrefix } = namesInVault(plan.cluster.name);
+  return [
+    ...grantedNamespaces(plan).map((name) => grantsPrefix + name),
+    ...assignedRoles(plan).flatMap(({ role }) => [grantsPrefix + role, roleIdPrefix + role]),
+  ];
+}
+
 /** The texts of all policies, by their names. */
 export function setupPolicies(plan: PolicyPlan, known: KnownToVault): Record<string, string> {
-  const { pods, ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(plan.cluster.name);
+  const names = namesInVault(plan.cluster.name);
+  const { pods, ownRoleId, ownFolder, controllers, grantsPrefix, roleIdPrefix } = names;
   const namespace = namespacePlaceholder(known.accountsAccessor);
-  const folderRules = ownFolderPaths(plan.folder, rolePlaceholder(known.podsAccessor)).map((path) =>
-    rule(`${known.dataPrefix}/${path}`, 'read'),
-  );
-  const grantPolicies = grantedNamespaces(plan).map((name) => [
-    grantsPrefix + name,
-    grantsPolicy(plan, known, name),
-  ]);
+  const grantPolicies = [
+    ...grantedNamespaces(plan).map((name) => [
+      grantsPrefix + name,
+      namespacePolicy(plan, known, name),
+    ]),
+    ...assignedRoles(plan).flatMap((assigned) => [
+      [grantsPrefix + assigned.role, assignedPolicy(plan, known, assigned)],
+      [
+        roleIdPrefix + assigned.role,
+        `# A service account token gets the role_id of this role, and nothing else.\n${rule(`auth/${pods}/role/${assigned.role}/role-id`, 'read')}`,
+      ],
+    ]),
+  ];
   return {
     [ownRoleId]: `# A service account token gets the role_ids of its namespace (shop, shop.ledger), and nothing else.
 path "auth/${pods}/role/${namespace}/role-id" { capabilities = ["read"] }
 path "auth/${pods}/role/${namespace}.*" { capabilities = ["read"] }
 ${[plan.namespace, ...(plan.formerNamespaces ?? [])].flatMap((name) => noRoleIds(pods, name)).join('\n')}`,
-    [ownFolder]: `# A pod reads the folder that is named like its role.
-${[...folderRules, ...databaseRules(plan, known)].join('\n')}`,
+    [ownFolder]: ownFolderPolicy(plan, known),
     [controllers]: controllersPolicy(plan, known),
     ...Object.fromEntries(grantPolicies),
   };
@@ -73,76 +100,17 @@ export function noRoleIds(pods: string, namespace: string): string[] {
   ];
 }
 
-/** A namespace's name has no dot. With a dash instead, `shop` could use the roles of `shop-eu`. */
-function databaseRules({ databaseRoles = [] }: PolicyPlan, known: KnownToVault): string[] {
-  if (databaseRoles.length === 0) return [];
-  const roles = `${rolePlaceholder(known.podsAccessor)}.*`;
-  return [
-    '# It also uses the database roles whose names begin with its own and a dot.',
-    ...databaseRoles.flatMap((mount) =>
-      ['creds', 'static-creds'].map((kind) => rule(`${mount}/${kind}/${roles}`, 'read')),
-    ),
-  ];
-}
-
-/** The namespaces that have a grant. */
-export function grantedNamespaces({ grants = [] }: Pick<SetupPlan, 'grants'>): string[] {
-  return [...new Set(grants.flatMap(({ namespaces }) => namespaces))].toSorted();
-}
-
-/**
- * What a role may read in a layout. Only a layout with the placeholder grants the secret that is named like the folder.
- * It requires a list of namespaces, so no one gets the secret apps/grafana merely by creating a namespace of that name.
- */
-export function ownFolderPaths(layout: string, role: string): string[] {
-  const folder = namespaceFolder(layout, role);
-  return hasPlaceholder(layout) ? [`${folder}/*`, folder] : [`${folder}/*`];
-}
-
-/** What the grants give a namespace. The paths are written as in a grant, so without the `data/` of KV version 2. */
-export function grantedPaths(grants: readonly Grant[], namespace: string) {
-  const own = grants.filter(({ namespaces }) => namespaces.includes(namespace));
-  const writable = own.flatMap(({ write }) => write);
-  const paths = new Set([...own.flatMap(({ read }) => read), ...writable]);
-  return [...paths].toSorted().map((path) => {
-    // Only the most specific rule counts in Vault. So a rule for writing repeats "read", and a rule inside a writable
-    // folder repeats "update".
-    const isWritable = writable.some((one) => prefixCovers(one, path));
-    return { path, capabilities: isWritable ? ['read', 'update'] : ['read'] };
-  });
-}
-
-function rule(path: string, ...capabilities: string[]): string {
-  return `path "${path}" { capabilities = [${capabilities.map((name) => `"${name}"`).join(', ')}] }`;
-}
-
-/** Splits a path at the end of its KV engine's mount. Returns undefined for a path of another kind of engine. */
-export function splitKvPath({ kv, engines = {} }: Pick<SetupPlan, 'kv' | 'engines'>, path: string) {
-  const mount = [kv, ...Object.keys(engines)].find((name) => path.startsWith(`${name}/`));
-  return mount === undefined ? undefined : { mount, name: path.slice(mount.length + 1) };
-}
-
-function grantsPolicy(plan: PolicyPlan, known: KnownToVault, namespace: string): string {
-  const rules = grantedPaths(plan.grants ?? [], namespace).map(({ path, capabilities }) => {
-    const inKv = splitKvPath(plan, path);
-    if (inKv === undefined) return rule(path, ...capabilities);
-    const { mount, name } = inKv;
-    if (mount === plan.kv) return rule(`${known.dataPrefix}/${name}`, 'read');
-    return rule(plan.engines?.[mount] === 2 ? `${mount}/data/${name}` : path, 'read');
-  });
-  return `# What the namespace ${namespace} may use besides its own folder.\n${rules.join('\n')}`;
-}
-
 /** The rules with which the controllers see the versions of the secrets that pods can read. */
 function metadataRules(plan: PolicyPlan, known: KnownToVault): string[] {
-  const { kv, folder, namespaces = ['*'], engines = {}, grants = [] } = plan;
+  const { kv, folder, namespaces = ['*'], engines = {}, grants = [], groups = [] } = plan;
   const ownFolders = hasPlaceholder(folder)
     ? namespaces.flatMap((name) => folderPatterns(folder, name))
     : [`${folder}/*`];
-  const granted = grants
+  const folders = [...ownFolders, ...groups.map((group) => `${group.folder}/*`)];
+  const granted = [...grants, ...groups]
     .flatMap(({ read }) => read)
     .flatMap((path) => splitKvPath(plan, path) ?? []);
-  const rules = [...ownFolders.map((name) => ({ mount: kv, name })), ...granted]
+  const rules = [...folders.map((name) => ({ mount: kv, name })), ...granted]
     .filter(({ mount }) => mount === kv || engines[mount] === 2)
     .map(({ mount, name }) =>
       rule(`${mount}/metadata/${name}`, mount === kv ? known.onMetadata : 'read'),
@@ -152,7 +120,7 @@ function metadataRules(plan: PolicyPlan, known: KnownToVault): string[] {
 
 /** The rules with which the controllers see that a pod's lease was revoked. Vault demands `sudo` for these lists. */
 function leaseRules(plan: PolicyPlan, known: KnownToVault): string[] {
-  const paths = (plan.grants ?? [])
+  const paths = [...(plan.grants ?? []), ...(plan.groups ?? [])]
     .flatMap(({ read, write }) => [...read, ...write])
     .filter((path) => splitKvPath(plan, path) === undefined)
     .concat((plan.databaseRoles ?? []).map((mount) => `${mount}/creds/*`));
@@ -208,9 +176,11 @@ function creationRule(path: string, capabilities: string, policy: string): strin
 }
 
 function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
-  const { accounts, pods, ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(
-    plan.cluster.name,
-  );
+  const names = namesInVault(plan.cluster.name);
+  const { accounts, pods, ownRoleId, ownFolder, controllers, grantsPrefix } = names;
+  const ofAssigned = [`auth/${accounts}/role/+`, `sys/policies/acl/${names.roleIdPrefix}*`]
+    .filter(() => assignedRoles(plan).length > 0)
+    .map((path) => `${rule(path, 'read')}\n`);
   const settings = Object.values(ROLE_SETTING_PATHS).map((path) =>
     rule(`auth/${pods}/role/+/${path}`, 'read'),
   );
@@ -241,7 +211,7 @@ path "sys/policies/acl/${ownRoleId}" { capabilities = ["read"] }
 path "sys/policies/acl/${ownFolder}" { capabilities = ["read"] }
 path "sys/policies/acl/${controllers}" { capabilities = ["read"] }
 path "sys/policies/acl/${grantsPrefix}*" { capabilities = ["read"] }
-# Let the doctor check the shape of each role. None of these paths shows a role_id.
+${ofAssigned.join('')}# Let the doctor check the shape of each role. None of these paths shows a role_id.
 path "auth/${pods}/role" { capabilities = ["list"] }
 ${settings.join('\n')}`;
 }

@@ -48,6 +48,23 @@ export function parsePolicy(policy: string): Rule[] {
     .map(([path, body]) => toRule(path, body));
 }
 
+/** Each `path` block of a policy in HCL, exactly as it is written. */
+export function ruleSources(policy: string): string[] {
+  const sources: string[] = [];
+  let depth = 0;
+  let start: number | undefined;
+  for (const { 0: token, index } of policy.matchAll(TOKEN)) {
+    if (depth === 0 && unquoted(token) === 'path') start ??= index;
+    if (token === '{') depth += 1;
+    if (token !== '}') continue;
+    depth -= 1;
+    if (depth > 0 || start === undefined) continue;
+    sources.push(policy.slice(start, index + 1));
+    start = undefined;
+  }
+  return sources;
+}
+
 function toRule(path: string, body: Value): Rule {
   const texts = (key: string) => valuesAt(body, key).flat().map(String);
   const parameters = (key: string) =>

@@ -1,10 +1,12 @@
 /** The roles that Vault should have. `apply` and the Terraform file both write exactly these. */
 import { NAMESPACE_ROLE_LIMITS } from '../../../controller/delivery/namespace-roles.ts';
+import { type AssignedRole, assignedRoles } from './assigned-roles.ts';
+import { grantedNamespaces } from './grant-policies.ts';
 import { AUDIENCES, CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE, namesInVault } from './plan.ts';
-import { grantedNamespaces, type PolicyPlan } from './policies.ts';
+import type { PolicyPlan } from './policies.ts';
 
 export interface SetupRole {
-  /** A `login` role is at the JWT mount. A `namespace` role is the AppRole of a namespace with grants. */
+  /** A `login` role is at the JWT mount. A `namespace` role is the AppRole of a namespace with grants, a group or a service account. */
   readonly kind: 'login' | 'namespace';
   readonly name: string;
   readonly path: string;
@@ -37,6 +39,17 @@ export function setupRoles(plan: PolicyPlan): SetupRole[] {
     path: `auth/${names.accounts}/role/${name}`,
     settings: { role_type: 'jwt', ...settings },
   });
+  // The controllers may create only roles without a second policy. Apart from their policies, these are the same as theirs.
+  const appRole = (name: string, withGrantsOf: readonly string[]): SetupRole => ({
+    kind: 'namespace',
+    name,
+    path: `auth/${names.pods}/role/${name}`,
+    settings: {
+      token_policies: [...withGrantsOf.map((one) => names.grantsPrefix + one), names.ownFolder],
+      ...NAMESPACE_ROLE_LIMITS,
+    },
+  });
+  const assigned = assignedRoles(plan);
   return [
     login('role-id', {
       ...roleIdLogin(plan.cluster.name),
@@ -52,17 +65,30 @@ export function setupRoles(plan: PolicyPlan): SetupRole[] {
       token_policies: [names.controllers],
       token_period: 60 * 60,
     }),
-    // The controllers may create only roles without a second policy. Apart from that policy, these are the same as theirs.
-    ...grantedNamespaces(plan).map(
-      (name): SetupRole => ({
-        kind: 'namespace',
-        name,
-        path: `auth/${names.pods}/role/${name}`,
-        settings: {
-          token_policies: [names.grantsPrefix + name, names.ownFolder],
-          ...NAMESPACE_ROLE_LIMITS,
-        },
+    ...assigned.map((one) =>
+      login(one.role, {
+        ...roleIdLogin(plan.cluster.name),
+        token_policies: [names.roleIdPrefix + one.role],
+        ...boundTo(one),
       }),
     ),
+    ...grantedNamespaces(plan).map((name) => appRole(name, [name])),
+    // The namespace's policy is attached even before it exists, so that a first grant reaches these pods too.
+    ...assigned.map((one) =>
+      appRole(one.role, one.kind === 'group' ? [one.role] : [one.role, one.namespace]),
+    ),
   ];
+}
+
+/** Which service account tokens get the role_id of an assigned role. */
+function boundTo(assigned: AssignedRole): SetupRole['settings'] {
+  if (assigned.kind === 'service-account')
+    return { bound_subject: `system:serviceaccount:${assigned.namespace}:${assigned.name}` };
+  return {
+    bound_claims_type: 'glob',
+    bound_claims: { [NAMESPACE_CLAIM]: assigned.namespaces },
+    // Vault keeps an entity for each value of this claim, and a preview must leave nothing behind.
+    user_claim: 'iss',
+    user_claim_json_pointer: false,
+  };
 }

@@ -1,8 +1,8 @@
 /** The secrets engines must be what the policies assume. They are never changed. */
 import { type Fields, fields } from '../../../shared/base/json.ts';
+import { splitKvPath } from '../access/grant-policies.ts';
 import { pathFlaw, withShortPaths } from '../access/options/rules.ts';
 import type { SetupPlan } from '../access/plan.ts';
-import { splitKvPath } from '../access/policies.ts';
 import { Refusal } from './refusal.ts';
 
 interface Engine {

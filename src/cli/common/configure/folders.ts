@@ -3,7 +3,7 @@
  * Both go by the policies, because a mount's description names only the newest folder.
  */
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { EARLIER_MARK, EARLIER_RULES } from '../access/marks.ts';
+import { EARLIER_RULE, EARLIER_RULES } from '../access/marks.ts';
 import { FORMS } from '../access/options/names.ts';
 import { namesInVault, type SetupPlan } from '../access/plan.ts';
 import { parsePolicy } from '../access/policy-parser.ts';
@@ -17,8 +17,6 @@ import { otherClusters, policyPath } from './vault-state.ts';
 type Layout = string;
 
 const ROLE_TEMPLATE = /\{\{ *identity\.entity\.aliases\.([^.{}]+)\.metadata\.role_name *\}\}/g;
-/** From the comment on an earlier folder to the brace that ends its rule. */
-const EARLIER_RULE = new RegExp(`^${EARLIER_MARK}.*?(?:^|[\\] ])\\}`, 'gms');
 
 function layoutOf(folder: string): Layout {
   return `${namespaceFolder(folder, NAMESPACE_PLACEHOLDER)}/`;

@@ -3,18 +3,22 @@
  * one. So even a rule that only allows can be a limit, and removing it, or moving the paths away from under it, would
  * open something.
  */
-import { NO_ROLE_ID_MARK, POLICY_MARKER } from '../access/marks.ts';
+import { DERIVED_MARKS, NO_ROLE_ID_MARK, POLICY_MARKER, SHARED_MARKS } from '../access/marks.ts';
 import { noRoleIds } from '../access/policies.ts';
 import { withoutParsedValues } from '../access/role-creation.ts';
 import { difference } from './change.ts';
-import { pathOf, rulesAboveMarker, rulesIn, textBelowMarker } from './policy-text.ts';
+import { pathOf, rulesAboveMarker, rulesBetween, rulesIn, textBelowMarker } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
 import type { Situation } from './situation.ts';
 
 /** @throws Refusal if the policy would lose a rule that may be the user's */
 export function refuseLostRules(situation: Situation, name: string, text: string): void {
   const stored = situation.vault.policies.get(name);
-  const kept = [...rulesIn(text), ...denialsForControllers(situation, stored)];
+  const kept = [
+    ...rulesIn(text),
+    ...denialsForControllers(situation, stored),
+    ...rulesBetween(DERIVED_MARKS, stored),
+  ];
   const lost = rulesNotIn(kept, rulesAboveMarker(stored));
   if (lost.length === 0) return;
   const isGenerated = generatedRules(situation, name);
@@ -65,7 +69,10 @@ function generatedRules(
     READING.test(rule) && isOurs(pathOf(rule));
   if (name === names.ownRoleId)
     return reads((path) => path.startsWith(`auth/${names.pods}/role/{`));
-  if (name === names.ownFolder) return reads((path) => path.includes('metadata.role_name'));
+  if (name === names.ownFolder) {
+    const shared = new Set(rulesBetween(SHARED_MARKS, vault.policies.get(name)).map(pathOf));
+    return reads((path) => path.includes('metadata.role_name') || shared.has(path));
+  }
   if (name !== names.controllers) return reads(() => true);
   const prefixes = [
     `auth/${names.accounts}/`,

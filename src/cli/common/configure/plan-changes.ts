@@ -7,6 +7,7 @@ import { destinationObjections, movedPodsNotes } from './destination.ts';
 import { cannotFetch, fetchesKeys } from './discovery.ts';
 import { type Engines, engineOf, hasVersions, withEngines } from './engines.ts';
 import { folderWarnings, refuseFolderInUse, refuseNewOverlap } from './folders.ts';
+import { refuseLostLimits } from './inheritance.ts';
 import { type KeysPlan, planKeys } from './keys.ts';
 import {
   describeMounts,
@@ -22,7 +23,15 @@ import {
   sharedNamespaceWarnings,
 } from './other-installations.ts';
 import { planPolicies, refuseUnmarkedPolicies } from './policies.ts';
-import { requireConsent } from './refusal.ts';
+import { type Objection, requireConsent } from './refusal.ts';
+import {
+  podsOfUnwantedRoles,
+  refuseRolesOfFormerControllers,
+  roleDeletions,
+  roleNotes,
+  roleObjections,
+  withFormerServiceAccounts,
+} from './role-changes.ts';
 import { planRoles, refuseUnlistedRoles } from './roles.ts';
 import type { Run, Situation } from './situation.ts';
 import { refuseTooLarge } from './size-limits.ts';
@@ -34,6 +43,8 @@ export interface Planned {
   readonly situation: Situation;
   readonly steps: readonly Step[];
   readonly values: ValuesPlan;
+  /** The caller asks for consent to these, together with its own. */
+  readonly objections: readonly Objection[];
   /** For the end of a run that has made the changes. */
   readonly notes: readonly string[];
   /** For the end of any run. */
@@ -63,13 +74,17 @@ export async function planChanges(
   requireConsent([...objections, ...omissionObjections(first)], run);
   refuseOtherClustersValues(first);
 
-  const situation = { ...first, plan: withEngines(given, vault.engines, run.vaultCli) };
+  const pods = await podsOfUnwantedRoles(first, run.client);
+  const plan = withEngines(withFormerServiceAccounts(first, pods), vault.engines, run.vaultCli);
+  const situation = { ...first, plan };
+  refuseRolesOfFormerControllers(situation);
+  await refuseLostLimits(situation, session);
   refuseNewOverlap(situation);
   await refuseFolderInUse(situation, (folder) => listFolder(session, vault.engines, folder));
   refuseUnlistedRoles(situation);
   refuseHiddenValues(situation);
   const keys = planKeys(situation);
-  const planned = stepsFor(situation, keys);
+  let planned = stepsFor(situation, keys);
 
   const tuned = mountsToRetune(situation).map(
     (one) => [`sys/auth/${one}/tune`, 'update', 'sudo'] as const,
@@ -81,11 +96,14 @@ export async function planChanges(
   }
   // An issuer's outage may be brief, and must not keep anyone from revoking a grant.
   if (keys.reliesOnDiscovery && !(await fetchesKeys(session, names.accounts, vault.keyConfig)))
-    return { ...planned, warnings: [...planned.warnings, ...cannotFetch(given.cluster.issuer)] };
-  return planned;
+    planned = { ...planned, warnings: [...planned.warnings, ...cannotFetch(given.cluster.issuer)] };
+  return { ...planned, objections: roleObjections(situation, pods) };
 }
 
-function stepsFor(situation: Situation, { change: keys, notes: notesOnKeys }: KeysPlan): Planned {
+function stepsFor(
+  situation: Situation,
+  { change: keys, notes: notesOnKeys }: KeysPlan,
+): Omit<Planned, 'objections'> {
   const { plan, names, vault } = situation;
   const values = planValues(situation);
   const roles = planRoles(situation);
@@ -102,7 +120,7 @@ function stepsFor(situation: Situation, { change: keys, notes: notesOnKeys }: Ke
     describeMounts(situation),
     disableLockout(situation),
     // The roles come before the policies, so that a shorter list of namespaces is in force before a new folder is.
-    roles.changes.filter((change) => !createsLogin(change)),
+    [...roles.changes.filter((change) => !createsLogin(change)), ...roleDeletions(situation)],
     policies.changes,
     keys?.kind === 'write' ? [keys] : [],
     ...values.changes.map((change) => [change]),
@@ -115,6 +133,7 @@ function stepsFor(situation: Situation, { change: keys, notes: notesOnKeys }: Ke
     notes: [
       ...(hasVersions(vault.engines, plan) ? [] : [noteOnVersion]),
       ...roles.notes,
+      ...roleNotes(situation),
       ...notesOnKeys,
       ...movedPodsNotes(plan),
       ...formerReleaseNotes(plan),

@@ -1,9 +1,12 @@
 /** The policies. The rules above a policy's marker are rewritten, and those below it are kept. */
-import { EARLIER_MARK, POLICY_MARKER } from '../access/marks.ts';
-import type { namesInVault } from '../access/plan.ts';
-import { grantedNamespaces, setupPolicies } from '../access/policies.ts';
+
+import { ownFolderPolicy } from '../access/grant-policies.ts';
+import { EARLIER_MARK, POLICY_MARKER, SHARED_MARKS } from '../access/marks.ts';
+import { isPolicyOfRole, type namesInVault } from '../access/plan.ts';
+import { policiesOfRoles, setupPolicies } from '../access/policies.ts';
 import { type Change, difference, linesOf } from './change.ts';
 import { hasVersions } from './engines.ts';
+import { carriedOver } from './inheritance.ts';
 import { refuseTakenName } from './mounts.ts';
 import { refuseLostRules, rulesLeftBehind } from './own-rules.ts';
 import { hasMarker, pathOf, rulesAboveMarker, rulesIn, textBelowMarker } from './policy-text.ts';
@@ -24,19 +27,18 @@ export function withAccessors(
     .replaceAll(PLACEHOLDERS.podsAccessor, (same) => mounts.get(pods)?.accessor ?? same);
 }
 
-/** The policies of the namespaces that no grant names any more. */
+/** The policies of the roles that no grant or group names any more. */
 export function formerGrants({ plan, names, vault }: Situation): string[] {
-  const wanted = new Set(grantedNamespaces(plan).map((name) => names.grantsPrefix + name));
+  const wanted = new Set(policiesOfRoles(plan));
   return [...vault.policies.keys()].filter(
-    (name) => name.startsWith(names.grantsPrefix) && !wanted.has(name),
+    (name) => isPolicyOfRole(names, name) && !wanted.has(name),
   );
 }
 
 export function refuseUnmarkedPolicies({ names, vault }: Situation): void {
   const shared = [names.ownRoleId, names.ownFolder, names.controllers];
   for (const [name, text] of vault.policies) {
-    if (hasMarker(text) || !(shared.includes(name) || name.startsWith(names.grantsPrefix)))
-      continue;
+    if (hasMarker(text) || !(shared.includes(name) || isPolicyOfRole(names, name))) continue;
     if (!vault.mounts.has(names.accounts) && !vault.mounts.has(names.pods))
       refuseTakenName(`The policy ${name}`);
     throw new Stop(
@@ -51,15 +53,23 @@ export function refuseUnmarkedPolicies({ names, vault }: Situation): void {
 export function planPolicies(situation: Situation): { changes: Change[]; folderPolicy: string } {
   const { plan, names, vault, run } = situation;
   const isVersion2 = hasVersions(vault.engines, plan);
-  const generated = setupPolicies(plan, {
+  const known = {
     ...PLACEHOLDERS,
     dataPrefix: isVersion2 ? `${plan.kv}/data` : plan.kv,
     onMetadata: isVersion2 ? 'read' : 'deny',
+  };
+  const withOwnRules = (name: string, rules: string) =>
+    `${withAccessors(rules, vault.mounts, names)}\n${POLICY_MARKER}\n${textBelowMarker(vault.policies.get(name))}`.trimEnd();
+  const onFolders = withOwnRules(names.ownFolder, ownFolderPolicy(plan, known));
+  const folderPolicy = [onFolders, ...rulesOfEarlierFolder(situation, onFolders)].join('\n');
+  const generated = setupPolicies(plan, {
+    ...known,
+    carriedOver: (assigned) => carriedOver(situation, assigned, folderPolicy),
   });
   const changes: Change[] = [];
   for (const name of formerGrants(situation)) {
     const stored = vault.policies.get(name);
-    if (textBelowMarker(stored).trim() !== '') {
+    if (name.startsWith(names.grantsPrefix) && textBelowMarker(stored).trim() !== '') {
       generated[name] = '# This namespace has no grant any more.';
       continue;
     }
@@ -76,19 +86,15 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
     });
   }
 
-  let folderPolicy = vault.policies.get(names.ownFolder) ?? '';
   const leftBehind: string[] = [];
   for (const [name, template] of Object.entries(generated)) {
     const stored = vault.policies.get(name);
+    const rewritten = withOwnRules(name, template);
+    if (rewritten === stored) continue;
+    refuseLostRules(situation, name, rewritten);
     const rules = withAccessors(template, vault.mounts, names);
-    let text = `${rules}\n${POLICY_MARKER}\n${textBelowMarker(stored)}`.trimEnd();
-    if (text === stored) continue;
-    refuseLostRules(situation, name, text);
     leftBehind.push(...rulesLeftBehind(situation, name, rules));
-    if (name === names.ownFolder) {
-      text = [text, ...rulesOfEarlierFolder(situation, text)].join('\n');
-      folderPolicy = text;
-    }
+    const text = name === names.ownFolder ? folderPolicy : rewritten;
     const details = worthShowing(situation, name, difference(linesOf(stored), linesOf(text)));
     const summary = `write the policy ${name}`;
     const after = `${text}\n`;
@@ -103,11 +109,15 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
 function worthShowing({ names, vault, run }: Situation, name: string, lines: string[]): string[] {
   if (run.dryRun || name.startsWith(names.grantsPrefix)) return lines;
   // The first text of the other policies is the same for every cluster.
-  if (!vault.policies.has(name)) return [];
+  if (!vault.policies.has(name)) return name === names.ownFolder ? sharedGrantsIn(lines) : [];
   if (name !== names.controllers) return lines;
   const lost = lines.filter((line) => line.startsWith('  <'));
   const added = lines.length - lost.length;
   return added > 1 ? [...lost, `  > ${added} lines, which --dry-run shows`] : lines;
+}
+
+function sharedGrantsIn(lines: readonly string[]): string[] {
+  return lines.slice(0, Math.max(0, lines.indexOf(`  > ${SHARED_MARKS.end}`)));
 }
 
 function refuseMovedPaths(lines: readonly string[], thisRun: string): never {

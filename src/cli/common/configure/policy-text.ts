@@ -1,5 +1,5 @@
 /** The text of a stored policy. The rules above its marker are generated, and those below it are the user's. */
-import { POLICY_MARKER } from '../access/marks.ts';
+import { type Marks, POLICY_MARKER } from '../access/marks.ts';
 import { linesOf } from './change.ts';
 
 function markerIn(lines: readonly string[]): number {
@@ -18,6 +18,13 @@ export function textBelowMarker(policy: string | undefined): string {
 export function rulesAboveMarker(policy: string | undefined): string[] {
   const lines = linesOf(policy);
   return rulesIn(lines.slice(0, markerIn(lines)).join('\n'));
+}
+
+/** The rules between two generated comments. */
+export function rulesBetween({ begin, end }: Marks, policy: string | undefined): string[] {
+  const lines = linesOf(policy);
+  const [from, to] = [lines.findIndex((line) => line.startsWith(begin)), lines.indexOf(end)];
+  return from === -1 || to < from ? [] : rulesIn(lines.slice(from, to).join('\n'));
 }
 
 /**

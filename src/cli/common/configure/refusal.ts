@@ -7,6 +7,15 @@ export function printable(lines: readonly string[]): string {
   return lines.map((line) => `${escaped(line)}\n`).join('');
 }
 
+const MAX_LISTED = 20;
+
+/** The items of a list in a message, indented. A long list is cut off. */
+export function listed(items: readonly string[]): string[] {
+  const more = items.length - MAX_LISTED;
+  const shown = [...items.slice(0, MAX_LISTED), ...(more > 0 ? [`and ${more} more`] : [])];
+  return shown.map((item) => `  ${item}`);
+}
+
 /** Ends a run, with a message of several lines that says what to do. */
 export class Stop extends Error {
   constructor(...lines: readonly string[]) {

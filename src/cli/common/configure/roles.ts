@@ -1,21 +1,25 @@
-/** The roles. None is ever deleted. One that exists keeps its role_id, its limits, and whatever else the user has added. */
+/** The roles. One that exists keeps its role_id, its limits, and whatever else the user has added. */
 import { isDeepStrictEqual } from 'node:util';
 import { elements, type Fields, fields } from '../../../shared/base/json.ts';
 import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
+import { groupOf } from '../../../shared/wire/access.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
-import { namespaceOfRole, TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
+import { isAssignedRole, ownerOfRole, TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE } from '../access/plan.ts';
 import { NAMESPACE_CLAIM, type SetupRole, setupRoles } from '../access/roles.ts';
 import type { Change } from './change.ts';
+import { disinheritedPolicies, inheritedLimits, inheritedPolicies } from './inheritance.ts';
 import { textBelowMarker } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
 import { refuseToUndo, type Situation } from './situation.ts';
 
 /** The list of namespaces guards only the fetching of a role_id, so it doesn't stop a namespace that already has tokens. */
 export function refuseUnlistedRoles({ plan, vault, run }: Situation): void {
-  const { namespaces = ['*'], cluster } = plan;
-  const unlisted = [...new Set(vault.namespaceRoles.map(namespaceOfRole))]
-    .filter((name) => name !== TRIAL_ROLE)
+  const { namespaces = ['*'], groups = [], cluster } = plan;
+  const unlisted = [
+    ...new Set(vault.namespaceRoles.flatMap((role) => ownerOfRole(role).namespace ?? [])),
+  ]
+    .filter((name) => name !== TRIAL_ROLE && groupOf(groups, name) === undefined)
     .filter((name) => !namespaces.some((pattern) => prefixCovers(pattern, name)))
     .join(' ');
   if (unlisted === '') return;
@@ -36,14 +40,22 @@ export function planRoles(situation: Situation): { changes: Change[]; notes: str
     const { kind, name, path } = role;
     const current = situation.vault.roles.get(path);
     const isControllers = kind === 'login' && name === CONTROLLERS_ROLE;
-    const settings = { ...role.settings, ...(isControllers && addedPolicy(situation, current)) };
-    const body = current ? update(situation, { ...role, settings }, current) : settings;
+    const inherited = kind === 'namespace' ? inheritedPolicies(situation, name) : [];
+    const settings = {
+      ...role.settings,
+      token_policies: [...elements(role.settings['token_policies']), ...inherited],
+      ...(isControllers && addedPolicy(situation, current)),
+    };
+    const body = current
+      ? update(situation, { ...role, settings }, current)
+      : { ...settings, ...(isAssignedRole(name) && inheritedLimits(situation, role)) };
     if (body === undefined) continue;
     // A new role has the same settings in every cluster.
     const details = current || situation.run.dryRun ? `: ${JSON.stringify(body)}` : '';
     const summary = `${current ? 'update' : 'create'} ${path}${details}`;
     changes.push({ kind: 'write', path, body, summary });
-    if (current && 'token_policies' in body) withNewPolicy.push(name);
+    const isAdded = (one: unknown) => !elements(current?.['token_policies']).includes(one);
+    if (current && elements(body['token_policies']).some(isAdded)) withNewPolicy.push(name);
   }
   const note = `Only new tokens of these roles get the added policy, so restart the running pods that need it: ${withNewPolicy.join(', ')}`;
   return { changes, notes: withNewPolicy.length > 0 ? [note] : [] };
@@ -75,7 +87,7 @@ function update(situation: Situation, role: SetupRole, current: Fields): Fields 
     ...Object.fromEntries(
       Object.keys(role.settings).map((name) => [name, newSetting(situation, role, current, name)]),
     ),
-    bound_claims: isRoleIdLogin ? newClaims(situation, current) : undefined,
+    bound_claims: isRoleIdLogin ? newClaims(situation, current) : groupClaims(role, current),
   }).filter(([, value]) => value !== undefined);
   return updates.length === 0 ? undefined : asUpdate(current, Object.fromEntries(updates));
 }
@@ -89,17 +101,20 @@ const OUR_SUBJECT = new RegExp(`^system:serviceaccount:.*:${CONTROLLERS_ACCOUNT}
 
 /** Returns undefined if the setting stays as it is. */
 function newSetting(
-  { names, run }: Situation,
-  { path, settings }: SetupRole,
+  situation: Situation,
+  { kind, name: role, path, settings }: SetupRole,
   current: Fields,
   name: string,
 ): unknown {
+  const { names, run } = situation;
   const [has, wanted] = [current[name], settings[name]];
   if (name === 'bound_claims' || isDeepStrictEqual(has, wanted)) return undefined;
   if (Array.isArray(wanted)) {
     // A namespace's role may lack its folder on purpose.
     const lacking = wanted.filter((one) => one !== names.ownFolder && !elements(has).includes(one));
-    return lacking.length === 0 ? undefined : [...elements(has), ...lacking];
+    const gone = kind === 'namespace' ? disinheritedPolicies(situation, role) : [];
+    const list = [...elements(has).filter((one) => !gone.includes(String(one))), ...lacking];
+    return isDeepStrictEqual(list, elements(has)) ? undefined : list;
   }
   if (name === 'bound_claims_type' || (name === 'bound_subject' && OUR_SUBJECT.test(String(has))))
     return wanted;
@@ -113,6 +128,12 @@ function newSetting(
   }
   const conflict = `${path} has ${name} ${JSON.stringify(has)}, and kubernetes-vault needs ${JSON.stringify(wanted)}.`;
   return refuseToUndo(run, path, asUpdate(current, { [name]: wanted }), conflict);
+}
+
+/** A group's namespaces are one of its role's bound claims. The others are the user's. */
+function groupClaims({ settings }: SetupRole, current: Fields): Fields | undefined {
+  const claims = { ...fields(current['bound_claims']), ...fields(settings['bound_claims']) };
+  return isDeepStrictEqual(claims, fields(current['bound_claims'])) ? undefined : claims;
 }
 
 /** The list of namespaces is one of the role's bound claims. The others are the user's. */

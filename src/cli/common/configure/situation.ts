@@ -1,5 +1,6 @@
 import type { Fields } from '../../../shared/base/json.ts';
 import { quoted } from '../../../shared/base/shell-quote.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import type { namesInVault, SetupPlan } from '../access/plan.ts';
 import { type AsGiven, Refusal } from './refusal.ts';
 import type { ValuesFiles } from './values-files.ts';
@@ -20,6 +21,8 @@ export interface Run extends RunFlags {
   readonly vaultCli: string;
   /** The run tries a new connection from a pod, which knows better than this machine. */
   readonly triesConnection?: boolean;
+  /** A script has no access to the cluster. */
+  readonly client?: KubeClient;
 }
 
 /** Everything that the changes are planned from. */

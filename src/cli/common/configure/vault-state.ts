@@ -1,9 +1,10 @@
 /** Reads what Vault has for a cluster. Nothing here changes Vault. */
 import { type Fields, fields, text } from '../../../shared/base/json.ts';
 import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { isAssignedRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { TERRAFORM_SUFFIX } from '../access/marks.ts';
-import { namesInVault, type SetupPlan } from '../access/plan.ts';
-import { grantedNamespaces } from '../access/policies.ts';
+import { isPolicyOfRole, namesInVault, type SetupPlan } from '../access/plan.ts';
+import { policiesOfRoles } from '../access/policies.ts';
 import { setupRoles } from '../access/roles.ts';
 import type { AdminSession } from '../caller/admin-session.ts';
 import { missingPermissions, type Permission } from '../caller/permissions.ts';
@@ -25,9 +26,9 @@ export interface VaultState {
   readonly policyNames: ReadonlySet<string>;
   /** This cluster's policies, and each other cluster's policy for folders if the token may read it. */
   readonly policies: ReadonlyMap<string, string>;
-  /** The settings of those wanted roles that exist, by their paths. */
+  /** The settings of those roles that the run concerns, and that exist, by their paths. */
   readonly roles: ReadonlyMap<string, Fields>;
-  /** All roles of the namespaces. They are read only if the access file leaves some namespaces out. */
+  /** All roles of the namespaces. They are read only if the access file leaves some namespaces out, or has groups. */
   readonly namespaceRoles: readonly string[];
   /** Where the JWT mount gets its keys. */
   readonly keyConfig: Fields;
@@ -44,9 +45,9 @@ export async function readVault(
     names.ownRoleId,
     names.ownFolder,
     names.controllers,
-    ...grantedNamespaces(plan).map((name) => names.grantsPrefix + name),
+    ...policiesOfRoles(plan),
   ]);
-  const limitsNamespaces = plan.namespaces !== undefined && !plan.namespaces.includes('*');
+  const listsRoles = !(plan.namespaces?.includes('*') ?? true) || Boolean(plan.groups?.length);
   const writable = [...rolePaths, ...[...wanted].map(policyPath)];
   await requirePermissions(vault, isDryRun, [
     ['sys/auth', 'read'],
@@ -56,7 +57,7 @@ export async function readVault(
     [`sys/auth/${names.accounts}`, 'update', 'sudo'],
     [`sys/auth/${names.pods}`, 'update', 'sudo'],
     [`sys/auth/${names.pods}/tune`, 'update', 'sudo'],
-    ...(limitsNamespaces ? [[`auth/${names.pods}/role/`, 'list'] as const] : []),
+    ...(listsRoles ? [[`auth/${names.pods}/role/`, 'list'] as const] : []),
     ...writable.map((path): Permission => [path, 'create', 'read', 'update']),
   ]);
   const [mounts, engines, { keys: policyNames }] = await Promise.all([
@@ -69,20 +70,24 @@ export async function readVault(
     names,
     'Run kubernetes-vault setup with --output terraform, and apply that file.',
   );
-  const former = policyNames.filter(
-    (one) => one.startsWith(names.grantsPrefix) && !wanted.has(one),
-  );
+  const former = policyNames.filter((one) => isPolicyOfRole(names, one) && !wanted.has(one));
   const toDelete = former.map((name): Permission => [policyPath(name), 'read', 'update', 'delete']);
-  await requirePermissions(vault, isDryRun, toDelete);
+  const formerRoles = assignedRolePaths(assignedRolesIn(former, names), names);
+  await requirePermissions(vault, isDryRun, [
+    ...toDelete,
+    ...formerRoles.map((path): Permission => [path, 'read', 'delete']),
+  ]);
 
   const own = [...policyNames.filter((name) => wanted.has(name)), ...former];
-  const inMounts = rolePaths.filter((path) => mounts.has(path.split('/')[1] ?? ''));
+  const inMounts = withNamespacesRoles([...rolePaths, ...formerRoles], names.pods).filter((path) =>
+    mounts.has(path.split('/')[1] ?? ''),
+  );
   const [ownPolicies, otherPolicies, roles, keyConfig, namespaceRoles] = await Promise.all([
     readPolicies(vault, own),
     readOtherFolderPolicies(vault, otherClusters(mounts, plan), policyNames),
     readAll(vault, 'reading roles', inMounts),
     mounts.has(names.accounts) ? vault.read(`auth/${names.accounts}/config`) : undefined,
-    limitsNamespaces && mounts.has(names.pods) ? vault.list(`auth/${names.pods}/role`) : undefined,
+    listsRoles && mounts.has(names.pods) ? vault.list(`auth/${names.pods}/role`) : undefined,
   ]);
   return {
     mounts,
@@ -93,6 +98,33 @@ export async function readVault(
     namespaceRoles: namespaceRoles?.keys ?? [],
     keyConfig: keyConfig ?? {},
   };
+}
+
+/** A service account's role takes over what the user has added to its namespace's role. */
+function withNamespacesRoles(paths: readonly string[], mount: string): string[] {
+  const ofNamespaces = paths
+    .map((path) => ownerOfRole(path.split('/')[3] ?? ''))
+    .filter(({ kind }) => kind === 'service-account')
+    .map(({ namespace }) => `auth/${mount}/role/${namespace}`);
+  return [...new Set([...paths, ...ofNamespaces])];
+}
+
+/** The roles of groups and service accounts. Each has a policy for its role_id, which is deleted after the role. */
+export function assignedRolesIn(
+  policies: Iterable<string>,
+  { roleIdPrefix }: ReturnType<typeof namesInVault>,
+): string[] {
+  return [...policies]
+    .filter((name) => name.startsWith(roleIdPrefix))
+    .map((name) => name.slice(roleIdPrefix.length))
+    .filter(isAssignedRole);
+}
+
+export function assignedRolePaths(
+  roles: readonly string[],
+  { accounts, pods }: ReturnType<typeof namesInVault>,
+): string[] {
+  return roles.flatMap((role) => [accounts, pods].map((mount) => `auth/${mount}/role/${role}`));
 }
 
 export function policyPath(name: string): string {

@@ -9,7 +9,7 @@ import { allows, readCapabilities } from '../../../shared/vault/token.ts';
 import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { repairRoleCreation, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import { ownFolderPaths } from '../../common/access/policies.ts';
+import { ownFolderPaths } from '../../common/access/grant-policies.ts';
 import { covers, example, indexByPath, rulesOn } from '../../common/access/policy-matching.ts';
 import type { Rule } from '../../common/access/policy-parser.ts';
 import { allowedValues, creationLimits } from '../../common/access/role-creation.ts';

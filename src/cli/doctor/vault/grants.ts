@@ -12,7 +12,11 @@ import {
 import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../../common/access/policies.ts';
+import {
+  grantedNamespaces,
+  grantedPaths,
+  ownFolderPaths,
+} from '../../common/access/grant-policies.ts';
 import {
   type Access,
   type Client,

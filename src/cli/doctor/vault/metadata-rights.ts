@@ -5,7 +5,7 @@ import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-e
 import { allows, type Capabilities, readCapabilities } from '../../../shared/vault/token.ts';
 import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
-import { ownFolderPaths } from '../../common/access/policies.ts';
+import { ownFolderPaths } from '../../common/access/grant-policies.ts';
 import { example } from '../../common/access/policy-matching.ts';
 import { about, type Finding } from '../finding.ts';
 import { type Engines, engineOf, metadataPathOf } from './engines.ts';

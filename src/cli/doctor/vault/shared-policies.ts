@@ -3,8 +3,8 @@
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { ownFolderPaths } from '../../common/access/grant-policies.ts';
 import { EARLIER_MARK, EARLIER_RULES } from '../../common/access/marks.ts';
-import { ownFolderPaths } from '../../common/access/policies.ts';
 import {
   type Access,
   ANY_NAME,

@@ -1,8 +1,8 @@
 /** The data sources with which the Terraform file stops before it changes a Vault that it does not fit. None reads a secret. */
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
+import { splitKvPath } from '../../common/access/grant-policies.ts';
 import { clusterMark, SETUP_MARK } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
-import { splitKvPath } from '../../common/access/policies.ts';
 import { NAMESPACE_CLAIM } from '../../common/access/roles.ts';
 import { terraformName } from './names.ts';
 import { block, Expression, quoted, withRemedy } from './syntax.ts';
@@ -157,7 +157,10 @@ function kvEngine([mount, version]: [string, number]): Condition {
 
 /** `setup` has no token, so it takes every path outside of the KV engines that it knows for one of another kind of engine. */
 function otherEngines(plan: SetupPlan): Condition[] {
-  const paths = (plan.grants ?? []).flatMap(({ read, write }) => [...read, ...write]);
+  const paths = [...(plan.grants ?? []), ...(plan.groups ?? [])].flatMap(({ read, write }) => [
+    ...read,
+    ...write,
+  ]);
   return [...new Set(paths)]
     .filter((path) => splitKvPath(plan, path) === undefined)
     .map((path) => ({
@@ -263,7 +266,8 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[]): Check {
   const changes = `${contains(', folder ')} && !${contains(folderMark(plan))}`;
   const roles = quoted(`auth/${pods}/role`);
   const listed = namespaces.map((namespace) => namespace.replaceAll('*', '[^.]*'));
-  const pattern = quoted(`^(${[...listed, TRIAL_ROLE].join('|')})([.]|$)`);
+  // The roles of groups and service accounts don't read folders by their names.
+  const pattern = quoted(`^(${[...listed, TRIAL_ROLE, '(group|sa)_.*'].join('|')})([.]|$)`);
   const unlisted = `[for role in nonsensitive(self.names) : role if !can(regex(${pattern}, role))]`;
   const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/how-to/leaked-secret.md#remove-a-role).`;
   return listPath(

@@ -1,10 +1,11 @@
 /**
- * The part of the Terraform file that takes over what apply has created. The generic endpoints and the grants'
- * policies need no import, because creating them overwrites what is there, and a new grant has nothing to import.
+ * The part of the Terraform file that takes over what apply has created. The generic endpoints, and the
+ * policies and roles of grants and groups, need no import, because creating them overwrites what is there, and a new grant has nothing to import.
  */
+import { isAssignedRole } from '../../../shared/wire/role-name.ts';
 import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
-import { grantedNamespaces } from '../../common/access/policies.ts';
+import { policiesOfRoles } from '../../common/access/policies.ts';
 import { setupRoles } from '../../common/access/roles.ts';
 import { type Check, checkPath, DATA, dataOf, descriptionIn } from './checks.ts';
 import { loginRoleAddress, mountAddress, policyName, terraformName } from './names.ts';
@@ -15,7 +16,7 @@ export function terraformImports(plan: SetupPlan, usesDiscovery: boolean): strin
   const policies = [names.ownRoleId, names.ownFolder, names.controllers];
   const imported = (address: string, id: string) =>
     block('import', { to: new Expression(address), id });
-  const ofGrants = grantedNamespaces(plan).map((name) => names.grantsPrefix + name);
+  const ofGrants = policiesOfRoles(plan);
   const policyList = noOtherGrants(plan, ofGrants);
   const checks = [
     sameMarks(plan),
@@ -29,7 +30,7 @@ export function terraformImports(plan: SetupPlan, usesDiscovery: boolean): strin
     imported(mountAddress(plan, 'pods'), names.pods),
     ...policies.map((policy) => imported(`vault_policy.${policyName(plan, policy)}`, policy)),
     ...setupRoles(plan)
-      .filter(({ kind }) => kind === 'login')
+      .filter(({ kind, name }) => kind === 'login' && !isAssignedRole(name))
       .map((role) => imported(loginRoleAddress(plan, role), role.path)),
     ...checks.map(({ text }) => text),
   ];
@@ -76,7 +77,7 @@ function noOtherGrants(plan: SetupPlan, expected: readonly string[]): Check {
   return checkPath(terraformName(plan, 'import_grants'), 'sys/policy', [
     {
       holds: `alltrue([for name in ${DATA}.policies : contains([${expected.map(quoted).join(', ')}], name) if startswith(name, ${quoted(grantsPrefix)})])`,
-      otherwise: `Vault has a policy ${grantsPrefix}NAMESPACE for a namespace without a grant in this file. Add the grant, or run kubernetes-vault apply to take it away.`,
+      otherwise: `Vault has a policy ${grantsPrefix}NAME for a namespace, service account or group that this file doesn't have. Add its entry, or run kubernetes-vault apply to take it away.`,
     },
   ]);
 }

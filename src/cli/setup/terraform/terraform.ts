@@ -3,6 +3,7 @@
  * existing configuration, so it configures no provider, and all its names begin with the same prefix.
  */
 
+import { ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { ALGORITHMS, usesDiscovery } from '../../common/access/issuer.ts';
 import { mountMark, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
@@ -158,6 +159,13 @@ function loginRole(plan: SetupPlan, role: SetupRole): string {
 /** The provider's resource for an AppRole would store the role_id in the state, and delete the role with its grant. */
 function namespaceRole(plan: SetupPlan, role: SetupRole): string {
   const policy = policyName(plan, namesInVault(plan.cluster.name).grantsPrefix + role.name);
+  // Unlike a namespace's role, a group's has nothing left to do without its policy.
+  if (ownerOfRole(role.name).kind === 'group') {
+    const after = `vault_policy.${policy}`;
+    return endpoint(roleName(plan, role), role.path, role.settings, after, {
+      disable_delete: false,
+    });
+  }
   return `# If the role ${role.name} exists, it keeps its role_id. It outlives this resource, so that its tokens can still be renewed.
 ${endpoint(roleName(plan, role), role.path, role.settings, `vault_policy.${policy}`)}`;
 }

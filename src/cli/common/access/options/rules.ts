@@ -10,7 +10,7 @@ import {
 } from '../../../../shared/wire/access.ts';
 import { prefixCovers } from '../../../../shared/wire/grant.ts';
 import { hasPlaceholder, namespaceFolder } from '../../../../shared/wire/namespace-folder.ts';
-import { splitKvPath } from '../policies.ts';
+import { splitKvPath } from '../grant-policies.ts';
 import { groupProblems } from './group-rules.ts';
 import { FORMS, isVaultsOwn } from './names.ts';
 import type { SetupOptions } from './options.ts';
@@ -222,7 +222,11 @@ function* pathProblems(
 }
 
 export function namespaceFlaw(
-  { namespace, namespaces = ['*'], groups = [] }: SetupOptions,
+  {
+    namespace,
+    namespaces = ['*'],
+    groups = [],
+  }: Pick<SetupOptions, 'namespace' | 'namespaces' | 'groups'>,
   name: string,
 ): Flaw | undefined {
   if (name === namespace) {
