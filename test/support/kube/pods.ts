@@ -26,6 +26,12 @@ export class PodBuilder {
     return this.#but({ variables }).withAnnotation(ANNOTATION.approle, role);
   }
 
+  /** As the admission policy gives a pod the role of its group or service account. */
+  withAssignedRole(role: string): PodBuilder {
+    const variables = { VAULT_ROLE_ID_LOGIN: role, VAULT_APPROLE: role };
+    return this.withNamespaceRole().#but({ variables });
+  }
+
   /** Its init container opens reverse connections. */
   connectingTo(address: string): PodBuilder {
     return this.#but({ variables: { ...this.#pod.variables, CONTROLLERS_ADDRESS: address } });

@@ -11,7 +11,16 @@ import { aPod, type PodBuilder } from '../../../support/kube/pods.ts';
 import { messageFor } from '../../../support/messages.ts';
 
 const namespaces = ['shop*', 'vault'].map(compileGlob);
-const ON = { namespaceRoles: { mount: 'pods', namespaces, ownNamespace: 'vault' } };
+const groups = [
+  {
+    name: 'previews',
+    namespaces: ['pr-*', 'shop-demo'],
+    folder: 'secret/previews',
+    read: [],
+    write: [],
+  },
+];
+const ON = { namespaceRoles: { mount: 'pods', namespaces, groups, ownNamespace: 'vault' } };
 
 function podIn(namespace: string, name = 'web'): PodBuilder {
   return aPod({ namespace, name }).annotated('shop').withIp('10.0.0.1').withInitRunning();
@@ -21,6 +30,9 @@ for (const [pod, role] of [
   [podIn('shop').withNamespaceRole(), 'shop'],
   [podIn('shop').withNamespaceRole('Shop.Ledger'), 'shop.ledger'],
   [podIn('shop-eu').withNamespaceRole().hostNetwork(), 'shop-eu'],
+  [podIn('pr-7').withAssignedRole('group_previews'), 'group_previews'],
+  [podIn('pr-7').withNamespaceRole('pr-7.app'), 'pr-7.app'],
+  [podIn('shop').withServiceAccount('a.b').withAssignedRole('sa_shop_a.b'), 'sa_shop_a.b'],
 ] as const) {
   test(`the namespace role ${role} needs no authorization rule`, async () => {
     const rig = await leading([], { ...ON, authorization: [] });
@@ -64,6 +76,23 @@ for (const [options, namespace, role, event] of [
     await rig.reads(podIn(namespace).withNamespaceRole(role).build());
     assert.deepEqual(rig.underway(), []);
     assert.match(rig.events().join(), event);
+  });
+}
+
+for (const [namespace, role, reason] of [
+  ['shop', 'group_previews', 'role-outdated'],
+  ['pr-7', 'group_others', 'role-outdated'],
+  ['shop-demo', 'shop-demo', 'role-outdated'],
+  ['shop-demo', 'sa_shop-demo_default', 'role-outdated'],
+  ['shop', 'sa_shop_ledger', 'role-outdated'],
+  ['shop-eu', 'sa_shop_default', 'role-of-another-namespace'],
+  ['office', 'sa_office_default', 'namespace-not-allowed'],
+] as const) {
+  test(`the default service account of ${namespace} gets no secret_id for ${role}`, async () => {
+    const rig = await leading([], ON);
+    await rig.reads(podIn(namespace).withAssignedRole(role).build());
+    assert.deepEqual(rig.underway(), []);
+    assert.match(rig.events().join(), messageFor('VaultSecretFailed', reason));
   });
 }
 

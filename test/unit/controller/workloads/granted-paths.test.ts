@@ -9,7 +9,11 @@ const settings = settingsOf(
   mount: pods
   folder: 'secret/teams/{namespace}/prod'
   namespaces: [shop, billing]
-  grants: [{namespaces: [shop, unlisted], read: [secret/shared/mail, 'secret/payments/*']}]
+  grants:
+    - {namespaces: [shop, unlisted], read: [secret/shared/mail, 'secret/payments/*']}
+    - {namespaces: ['*'], read: [secret/shared/registry]}
+    - {namespaces: [shop], serviceAccounts: [ledger], read: [secret/private/ledger]}
+  groups: [{name: previews, namespaces: ['pr-*'], folder: secret/previews, read: [secret/sandbox]}]
 rollouts:
   enabled: true
   leaseMounts: [database, eu/database]
@@ -42,6 +46,15 @@ for (const [namespace, name, expected] of [
   ['billing', 'invoices/key', true],
   ['shop', 'invoices/key', false],
   ['unlisted', 'shared/mail', false],
+  ['billing', 'shared/registry', true],
+  ['unlisted', 'shared/registry', false],
+  ['shop', 'private/ledger', true],
+  ['billing', 'private/ledger', false],
+  ['pr-7', 'previews/db', true],
+  ['pr-7', 'sandbox', true],
+  ['pr-7', 'shared/registry', true],
+  ['pr-7', 'teams/pr-7/prod/db', false],
+  ['shop', 'previews/db', false],
 ] as const) {
   test(`${namespace} ${expected ? 'follows' : 'does not follow'} secret/${name}`, () => {
     assert.equal(isFollowed(namespace, name), expected);

@@ -140,6 +140,12 @@ for (const [access, paths, says] of PATHS) {
 const many = (count: number, prefix: string) =>
   Array.from({ length: count }, (_, at) => prefix + at).join();
 
+const group = (name: string, namespaces: string, folder: string) =>
+  `\n- { name: ${name}, namespaces: [${namespaces}], folder: ${folder} }`;
+const PREVIEWS = `groups:${group('previews', "'pr-*'", 'previews/web')}`;
+const forAccounts = (accounts: string, namespaces = 'pay') =>
+  `grants:\n- namespaces: [${namespaces}]\n  service-accounts: ${accounts}\n  read: [a/b]`;
+
 const MISTAKES: readonly [text: string, says: RegExp][] = [
   ['# nothing', /the file is empty/],
   ['- kv', /is a list, but must be a map/],
@@ -155,10 +161,41 @@ const MISTAKES: readonly [text: string, says: RegExp][] = [
   ['cluster:', /cluster: is empty/],
   ["namespaces: ['*-prod']", /the only pattern/],
   ['namespaces: [Shop]', /write `- shop`/],
-  ["grants: [{ namespaces: ['team-*'], read: [a/b] }]", /needs the exact name/],
+  ["grants: [{ namespaces: ['team-*'], read: [a/b] }]", /needs each namespace's exact name/],
   ['grants: [{ namespace: [shop], read: [a/b] }]', /did you mean `namespaces`/],
   ['grants: [{ read: [a/b] }]', /namespaces: is required/],
   ['grants: [{ namespaces: [shop] }]', /grants no path/],
+  ["grants: [{ namespaces: ['*', shop], read: [a/b] }]", /has names beside '\*'/],
+  [forAccounts(''), /:3:\d+: .*service-accounts: is empty/],
+  [forAccounts('[]'), /:3:\d+: .*service-accounts: is empty/],
+  [forAccounts("['led*']"), /exact name of each service account/],
+  [forAccounts('[pay/ledger]'), /without its namespace/],
+  [forAccounts('[ledger]', "'*'"), /:3:\d+: .*can't be combined with '\*'/],
+  [forAccounts(`[${many(1_001, 'a')}]`), /more than 1000 service accounts/],
+  [
+    forAccounts('[a]').replace('service-accounts', 'serviceAccounts'),
+    /did you mean `service-accounts`/,
+  ],
+  [`${PREVIEWS}\n${forAccounts('[a]', 'pr-7')}`, /:4:\d+: .*belongs to the group previews/],
+  [PREVIEWS + group('previews', 'demo', 'demo'), /:3:\d+: .*also the name of an earlier group/],
+  [PREVIEWS + group('b', "'pr-web-*'", 'b'), /:3:\d+: .*overlaps "pr-\*" of the group previews/],
+  [PREVIEWS + group('b', "'p*'", 'b'), /overlaps "pr-\*"/],
+  [PREVIEWS + group('b', 'pr-7', 'b'), /overlaps "pr-\*"/],
+  [PREVIEWS + group('b', 'b', 'previews'), /overlaps previews\/web, the folder of the group/],
+  [`groups:${group('a', "'*'", 'a')}`, /matches kube-system/],
+  [`groups:${group('a', "'kubern*'", 'a')}`, /matches the controllers' namespace/],
+  [`groups:${group('a', 'a', 'apps')}`, /the folder of each namespace/],
+  [`groups:${group('a', 'a', 'apps/shop')}`, /the folder of a namespace named shop/],
+  [`groups:${group('a', 'a', 'apps/previews/web')}`, /a namespace named previews/],
+  [
+    `folder: 't/{namespace}/prod'\nnamespaces: [shop]\ngroups:${group('a', 'a', 't/shop')}`,
+    /t\/shop\/prod/,
+  ],
+  [`groups:${group('a', 'a', 'secret/previews')}`, /write `folder: previews`/],
+  [`groups:${group('a', 'a', "'previews/{namespace}'")}`, /all share one folder/],
+  [`groups:${group('a', many(201, 'a'), 'a')}`, /more than 200 names and patterns/],
+  ['groups: [{ name: a, namespaces: [a] }]', /folder: is required/],
+  [PREVIEWS.replace(' }', ', write: [secret/a] }'), /groups\[0\].write\[0\].*may only read/],
   ['engines: { secret/old: 1 }', /overlaps the engine secret/],
   ['engines:\n  a/b: 1\n  a: 2', /:3:\d+: .*overlaps the engine a\/b/],
   ['engines: { old: 3 }', /write `old: 2`/],
@@ -189,6 +226,14 @@ for (const [text, says] of MISTAKES) {
     assert.match(said, says);
   });
 }
+
+test("a group's folder may be beside the namespaces' folders, or where no listed namespace has one", () => {
+  for (const layout of [
+    "folder: '{namespace}'\nnamespaces: [shop]",
+    "folder: 'previews/{namespace}/prod'\nnamespaces: [shop]",
+  ])
+    assert.equal(load(`${layout}\n${PREVIEWS}`).groups?.[0]?.folder, 'previews/web');
+});
 
 const page = read('docs/how-to/access.md') + read('docs/how-to/terraform.md');
 
