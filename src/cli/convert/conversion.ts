@@ -1,6 +1,7 @@
 /** Converts all objects, and skips those that can't be part of one installation. */
 import { isSecretKey } from '../../pod/secrets/plan/references.ts';
 import { fields, text } from '../../shared/base/json.ts';
+import { groupOf } from '../../shared/wire/access.ts';
 import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import { splitKvPath } from '../common/access/grant-policies.ts';
 import { FORMS } from '../common/access/options/names.ts';
@@ -225,7 +226,7 @@ function requireWriterIn(namespace: string, layout: SetupOptions): void {
       `write its entry for a release in another namespace, with namespaces: [${namespace}]`,
     );
   }
-  if (namespaceFlaw(layout, namespace) === undefined) return;
+  if (groupOf(layout.groups ?? [], namespace) || !namespaceFlaw(layout, namespace)) return;
   throw new UnconvertibleError(
     'is in a namespace that gets no role, and so can have no writer',
     `add the namespace to \`namespaces\` in the access file, and run ${APPLY_COMMAND}`,

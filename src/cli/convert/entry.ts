@@ -13,7 +13,8 @@ export type Difference =
   | 'other-release'
   | 'shorter-interval'
   | 'beside-shared-writer'
-  | 'whole-secret';
+  | 'whole-secret'
+  | 'whole-group';
 
 export interface Read {
   readonly secret: KvSecret;

@@ -101,10 +101,22 @@ function listOf(items: readonly object[]): object {
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
-function grantsFile({ engines, grants }: MissingAccess): string {
-  if (grants.length === 0) return '# The access file needs no further grant.\n';
-  const heading = `# Add these grants to those in the access file, and run ${APPLY_COMMAND}\n`;
-  if (Object.keys(engines).length === 0) return heading + yamlOf({ grants });
-  // The access file doesn't show whether Terraform is used, and a later run with --add reads the engines from here.
-  return `${heading}${yamlOf({ grants })}# Add these only if you use Terraform.\n${yamlOf({ engines })}`;
+function grantsFile({ engines, grants, groups }: MissingAccess): string {
+  if (grants.length + groups.length === 0) return '# The access file needs no further grant.\n';
+  const part = (heading: string, key: string, content: object) =>
+    Object.keys(content).length > 0 ? `# ${heading}\n${yamlOf({ [key]: content })}` : '';
+  return [
+    part(
+      `Add these grants to those in the access file, and run ${APPLY_COMMAND}`,
+      'grants',
+      grants,
+    ),
+    part(
+      `Add these paths to the groups in the access file, and run ${APPLY_COMMAND}`,
+      'groups',
+      groups,
+    ),
+    // The access file doesn't show whether Terraform is used, and a later run with --add reads the engines from here.
+    part('Add these only if you use Terraform.', 'engines', engines),
+  ].join('');
 }

@@ -1,21 +1,30 @@
 /** Finds what the access file lacks for the converted entries. */
 
 import { elements, type Fields, fields, listOf } from '../../shared/base/json.ts';
-import type { Grant } from '../../shared/wire/access.ts';
-import { prefixCovers } from '../../shared/wire/grant.ts';
-import { ownFolderPaths, splitKvPath } from '../common/access/grant-policies.ts';
+import type { PodIdentity } from '../../shared/wire/access.ts';
+import { splitKvPath } from '../common/access/grant-policies.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { withShortPaths } from '../common/access/options/rules.ts';
+import { Permissions } from '../common/model/permissions.ts';
 import type { Converted, Read } from './entry.ts';
-import type { Release } from './release.ts';
+import { type Release, writerOf } from './release.ts';
 import { type Place, placesOf, type Use } from './skipped-uses.ts';
 
 /** In the access file's format. */
 export interface MissingAccess {
   readonly engines: Readonly<Record<string, number>>;
-  readonly grants: readonly { readonly namespaces: string[]; readonly read: string[] }[];
+  readonly grants: readonly WritersGrant[];
+  /** A group's namespaces share one role, so a writer there can't have a grant of its own. */
+  readonly groups: readonly { readonly name: string; readonly read: string[] }[];
   /** As `PATH for NAMESPACE`, the grants that open a part of a secret that only other namespaces took. */
   readonly widened: readonly string[];
+}
+
+/** Only a writer needs its paths. The apps beside it use its Secrets. */
+interface WritersGrant {
+  readonly namespaces: string[];
+  readonly 'service-accounts': string[];
+  readonly read: string[];
 }
 
 const WHOLE = Symbol('all fields');
@@ -58,28 +67,14 @@ function wideningCheck(
   };
 }
 
-/** Returns a function that tells whether a path is outside the namespace's own folder and its grants. */
-function gapCheck(
-  namespace: string,
-  grants: readonly Grant[],
-  { kv, folder }: SetupOptions,
-): (path: string) => boolean {
-  const rules = [
-    ...ownFolderPaths(folder, namespace).map((path) => `${kv}/${path}`),
-    ...grants.flatMap(({ read, write }) => [...read, ...write]),
-  ];
-  const exact = new Set(rules);
-  const folders = rules.filter((rule) => rule.endsWith('*'));
-  return (path) => !exact.has(path) && !folders.some((rule) => prefixCovers(rule, path));
-}
-
 /**
- * Returns the file's grants with the paths that `vault kv get` takes. Loading the file has shortened only those in the
+ * A granted path must be in the form that `vault kv get` takes. Loading the file has shortened only those in the
  * engines that it lists, so the objects have to show the others.
  */
-function grantsOf(layout: SetupOptions, engines: KvVersions): readonly Grant[] {
+function permissionsOf(layout: SetupOptions, engines: KvVersions): Permissions {
   const unlisted = Object.entries(engines).filter(([mount]) => !splitKvPath(layout, `${mount}/`));
-  return withShortPaths({ ...layout, kv: '', engines: Object.fromEntries(unlisted) }).grants ?? [];
+  const shortened = withShortPaths({ ...layout, kv: '', engines: Object.fromEntries(unlisted) });
+  return Permissions.ofAccessFile({ ...shortened, kv: layout.kv });
 }
 
 type KvVersions = NonNullable<SetupOptions['engines']>;
@@ -90,51 +85,63 @@ function enginesOf(converted: readonly Converted[]): KvVersions {
 }
 
 export function missingAccess(
-  converted: readonly Converted[],
+  releases: readonly Release[],
   skippedUses: readonly Use[],
   layout: SetupOptions,
 ): MissingAccess {
-  const engines = new Map<string, number>();
-  const namespacesByPath = new Map<string, string[]>();
-  const widened: string[] = [];
+  const converted = releases.flatMap((release) => release.converted);
+  const permissions = permissionsOf(layout, enginesOf(converted));
   const widens = wideningCheck(converted, skippedUses);
-  const granted = Map.groupBy(
-    grantsOf(layout, enginesOf(converted)).flatMap((grant) =>
-      grant.namespaces.map((namespace) => ({ ...grant, namespace })),
-    ),
-    ({ namespace }) => namespace,
-  );
-  const byNamespace = Map.groupBy(converted, ({ object }) => object.namespace);
-  for (const [namespace, own] of [...byNamespace].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const isMissing = gapCheck(namespace, granted.get(namespace) ?? [], layout);
-    const missing = own
+  const engines = new Map<string, number>();
+  const ofWriters: WritersPath[] = [];
+  const ofGroups = new Map<string, string[]>();
+  const widened: string[] = [];
+  for (const release of releases.toSorted((a, b) => (a.namespace < b.namespace ? -1 : 1))) {
+    const writer = writerOf(release);
+    const { group } = permissions.homeOf(writer.namespace);
+    const missing = release.converted
       .flatMap(({ entry }) => entry.reads)
-      .filter(({ secret }) => isMissing(secret.path));
+      .filter(({ secret }) => !permissions.allows(writer, { path: secret.path, kind: 'read' }));
     for (const [path, reads] of Map.groupBy(missing, ({ secret }) => secret.grantedPath)) {
-      if (!namespacesByPath.get(path)?.push(namespace)) namespacesByPath.set(path, [namespace]);
-      if (widens(namespace, reads)) widened.push(`${path} for ${namespace}`);
+      if (group) ofGroups.getOrInsert(group.name, []).push(path);
+      else ofWriters.push({ ...writer, path });
+      if (widens(writer.namespace, reads)) widened.push(`${path} for ${writer.namespace}`);
       for (const { secret } of reads)
         if (!splitKvPath(layout, secret.path)) engines.set(secret.mount, secret.kvVersion);
     }
   }
-  // A person would list a shared secret once, with all namespaces that need it.
-  const groups = Map.groupBy([...namespacesByPath], ([, namespaces]) => namespaces.join());
-  const grants = [...groups].map(([namespaces, paths]) => ({
-    namespaces: namespaces.split(','),
-    read: paths.map(([path]) => path).sort(),
-  }));
-  return { engines: Object.fromEntries(engines), grants, widened };
+  const groups = [...ofGroups].map(([name, paths]) => ({ name, read: [...new Set(paths)].sort() }));
+  return { engines: Object.fromEntries(engines), grants: grantsFor(ofWriters), groups, widened };
+}
+
+interface WritersPath extends PodIdentity {
+  readonly serviceAccount: string;
+  readonly path: string;
+}
+
+/** A person would list a shared secret once, with all namespaces that need it. */
+function grantsFor(needed: readonly WritersPath[]): WritersGrant[] {
+  const grants = new Map<string, WritersGrant>();
+  for (const [account, own] of Map.groupBy(needed, ({ serviceAccount }) => serviceAccount)) {
+    for (const [path, writers] of Map.groupBy(own, ({ path }) => path)) {
+      const namespaces = writers.map(({ namespace }) => namespace);
+      const empty = { namespaces, 'service-accounts': [account], read: [] };
+      grants.getOrInsert(`${account} ${namespaces}`, empty).read.push(path);
+    }
+  }
+  return [...grants.values()].map((grant) => ({ ...grant, read: grant.read.toSorted() }));
 }
 
 /**
- * Only the writer's namespace gets a grant, so no team can read more fields than its Secrets have.
+ * Only the writer gets a grant, so no team can read more fields than its Secrets have.
  * @param proposed the grants of an earlier run, which may not be in the access file yet, and whose objects may be gone
  */
 export function missingSharedAccess(
-  { namespace, converted, values }: Release,
+  release: Release,
   proposed: Fields,
   layout: SetupOptions,
 ): MissingAccess {
+  const { converted, values } = release;
   const secrets = converted.flatMap(({ entry }) => entry.reads).map(({ secret }) => secret);
   const engines = Object.fromEntries([
     ...Object.entries(fields(proposed['engines'])).map(
@@ -146,10 +153,9 @@ export function missingSharedAccess(
     ...listOf(proposed, 'grants').flatMap(({ read }) => elements(read).map(String)),
     ...secrets.map(({ grantedPath }) => grantedPath),
   ]);
-  const granted = grantsOf(layout, engines).filter(({ namespaces }) =>
-    namespaces.includes(namespace),
-  );
-  const isMissing = gapCheck(namespace, granted, layout);
+  const writer = writerOf(release);
+  const permissions = permissionsOf(layout, engines);
+  const isMissing = (path: string) => !permissions.allows(writer, { path, kind: 'read' });
   const withEngines = { ...layout, engines: { ...engines, ...layout.engines } };
   // A kept entry can read other paths than its object does now, and a person may have removed an entry.
   const named = new Set([...values.secrets.values()].map(fields).flatMap(wordsOfSources));
@@ -163,8 +169,8 @@ export function missingSharedAccess(
   const needed = Object.entries(engines).filter(([mount]) =>
     unknown.some((path) => path.startsWith(`${mount}/`)),
   );
-  const grants = read.length === 0 ? [] : [{ namespaces: [namespace], read }];
-  return { engines: Object.fromEntries(needed), grants, widened: [] };
+  const grants = grantsFor(read.map((path) => ({ ...writer, path })));
+  return { engines: Object.fromEntries(needed), grants, groups: [], widened: [] };
 }
 
 /** Each path that an entry spells out, in a line or a template, is one of these words. */

@@ -46,6 +46,17 @@ export function namespaceReleases(
   );
 }
 
+/** The identity of the release's pods, as the chart names it. */
+export function writerOf({ namespace, name, values }: Release): {
+  readonly namespace: string;
+  readonly serviceAccount: string;
+} {
+  const chart = text(values['nameOverride']) || 'vault-secrets';
+  const suffix = chart.toLowerCase().match(/[a-z0-9]+/g) ?? [];
+  const instance = chart === 'vault-secrets' ? name : [name, ...suffix].join('-');
+  return { namespace, serviceAccount: `${instance}-writer` };
+}
+
 export function sharedKeyOf({ object, entry }: Converted): string {
   return `${object.namespace}.${entry.name}`;
 }

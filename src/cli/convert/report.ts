@@ -25,6 +25,8 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
     'Add the annotation pod.boostport.com/vault-on-change: rollout to the pod template of each workload in rolloutRestartTargets. It is then rolled out when the Secret changes.',
   'whole-secret':
     'Vault grants only whole secrets, so these grants may open fields that only other namespaces took. Move any field that the namespace must not read into another secret.',
+  'whole-group':
+    "A group's namespaces share one role, so all of them could read these secrets. If they must not, omit the path, and point the entry at a secret in the group's folder with ./NAME.",
   'dotted-property':
     'A property with a dot, such as tls.crt, has become the field of that name. If it is a path into JSON, the writer will find no such field, and leave the Secret alone: write #/db/host instead of #db.host.',
   raw: 'The key _raw, which repeats the whole secret, is kept. Remove it from the entry after the takeover if no app reads it, or now if the operator excludes it globally.',
@@ -50,12 +52,12 @@ const EASILY_MISSED = [
 
 export function report(
   { converted, skipped, differences, vaults, kinds, assumed }: Conversion,
-  { grants, widened }: MissingAccess,
+  access: MissingAccess,
   folder: string,
   shared: Release | undefined,
 ): string {
   const namespaces = new Set(converted.map(({ object }) => object.namespace)).size;
-  const paths = new Set(grants.flatMap(({ read }) => read)).size;
+  const paths = new Set([...access.grants, ...access.groups].flatMap(({ read }) => read)).size;
   const total = count(converted.length + skipped.length, 'object');
   const writer = shared ? 'a shared writer for ' : '';
   const written = [
@@ -75,10 +77,6 @@ export function report(
     ...(paths === 0 ? [] : withoutStatus(converted)),
     ...notInInput(kinds),
   ];
-  const widenings = widened.map((what) => [what, 'whole-secret'] as const);
-  const changes = [...Map.groupBy([...differences, ...widenings], ([, kind]) => kind)].flatMap(
-    ([kind, group]) => [`  ${DIFFERENCES[kind]}`, ...group.map(([what]) => `    - ${what}`)],
-  );
   const byReason = Map.groupBy(skipped, ([, { message, remedy }]) => message + remedy);
   const leftovers = [...byReason.values()].flatMap((group) => [
     ...group.map(([what]) => `  ${what}`),
@@ -93,7 +91,7 @@ export function report(
           `  Anyone who can edit these values, or create a pod in ${shared.namespace}, can read every secret that the writer serves. The stores' restrictions don't apply to entries that you add by hand.`,
         ]
       : []),
-    ...changes,
+    ...listed(differences, access),
   ];
   const whatIsSkipped =
     skipped.length === 0 ? [] : ['What is skipped, and still needs the operator', ...leftovers, ''];
@@ -109,6 +107,22 @@ export function report(
         ]
       : [...written, '', ...different, '', ...whatIsSkipped, caution, ...steps, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
+}
+
+/** Explains each kind of difference once, and lists what it concerns. */
+function listed(
+  differences: Conversion['differences'],
+  { widened, groups }: MissingAccess,
+): string[] {
+  const widenings = widened.map((what) => [what, 'whole-secret'] as const);
+  const forGroups = groups.flatMap(({ name, read }) =>
+    read.map((path) => [`${path} for the group ${name}`, 'whole-group'] as const),
+  );
+  const byKind = Map.groupBy([...differences, ...widenings, ...forGroups], ([, kind]) => kind);
+  return [...byKind].flatMap(([kind, some]) => [
+    `  ${DIFFERENCES[kind]}`,
+    ...some.map(([what]) => `    - ${what}`),
+  ]);
 }
 
 /** With 1,500 Secrets, these commands can take several minutes, so the timeout is long. */

@@ -87,7 +87,7 @@ function writeOutput(
   const releases = shared ? [shared] : namespaceReleases(converted, defaults, earlier);
   const access = shared
     ? missingSharedAccess(shared, earlier.grants(), layout)
-    : missingAccess(converted, skippedUses, layout);
+    : missingAccess(releases, skippedUses, layout);
   writeAll(outputDir, filesOf(releases, access, earlier), add || force);
 
   const changed = new Set(releases.flatMap(withOtherEntry));

@@ -1,6 +1,7 @@
 /** The one release of `--shared-writer`: where it can run, how often it refreshes, and whether its entries fit. */
 import { formatDuration, parseGoDuration } from '../../shared/base/duration.ts';
 import { type Fields, fields, text } from '../../shared/base/json.ts';
+import { groupOf } from '../../shared/wire/access.ts';
 import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
@@ -21,6 +22,11 @@ export function requireSharedWriterIn(namespace: string, layout: SetupOptions): 
   if (!FORMS.label.test(namespace) || namespace === 'kube-system' || namespace === layout.namespace)
     throw new InputError(
       `--shared-writer: no writer can run in ${namespace}. Give it a namespace of its own, such as vault-secrets`,
+    );
+  const group = groupOf(layout.groups ?? [], namespace);
+  if (group !== undefined)
+    throw new InputError(
+      `--shared-writer: ${namespace} belongs to the group ${group.name}, so all namespaces of that group would get the writer's access. Give it a namespace of its own, such as vault-secrets`,
     );
   if (namespaceFlaw(layout, namespace) !== undefined)
     throw new InputError(

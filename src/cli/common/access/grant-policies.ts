@@ -87,7 +87,10 @@ export function ownFolderPaths(layout: string, role: string): string[] {
 }
 
 /** A namespace's name has no dot. With a dash instead, `shop` could use the roles of `shop-eu`. */
-function databasePaths({ databaseRoles = [] }: PolicyPlan, role: string): string[] {
+export function databasePaths(
+  { databaseRoles = [] }: Pick<PolicyPlan, 'databaseRoles'>,
+  role: string,
+): string[] {
   return databaseRoles.flatMap((mount) =>
     ['creds', 'static-creds'].map((kind) => `${mount}/${kind}/${role}.*`),
   );

@@ -85,7 +85,7 @@ test('a shared writer can read exactly its 1,500 paths, and the controllers only
   };
   const role = await onRaft.request<{ data: { token_policies: string[] } }>(
     'GET',
-    'auth/prod-pods/role/writers',
+    'auth/prod-pods/role/sa_writers_converted-writer',
   );
   assert.equal(await readableWith(role.data.token_policies, 'data', sample), 50);
   assert.equal(await readableWith(role.data.token_policies, 'data', others), 0);

@@ -9,6 +9,8 @@ import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 const reading = (key: string, metadata: object = {}, ref: object = {}) =>
   externalSecret({ dataFrom: [{ extract: { key, ...ref } }] }, metadata);
 
+const WRITER = { 'service-accounts': ['converted-writer'] };
+
 for (const [vault, key, from, granted = from, engines] of [
   [{}, '/a/b', 'secret/a/b'],
   [{}, 'secret/a', 'secret/a'],
@@ -22,7 +24,7 @@ for (const [vault, key, from, granted = from, engines] of [
   test(`the key ${key} in the store ${JSON.stringify(vault)} is ${from}, with a grant that setup accepts`, async () => {
     const { valuesIn, textOf } = await converted([store(vault), reading(key)]);
     assert.equal(valuesIn('shop.yaml').secrets.app.from, from);
-    const grants = [{ namespaces: ['shop'], read: [granted] }];
+    const grants = [{ namespaces: ['shop'], ...WRITER, read: [granted] }];
     assert.deepEqual(valuesIn('_grants.yaml'), { ...(engines && { engines }), grants });
     loadOptions({ filename: 'access.yaml' }, () => textOf('_grants.yaml'));
   });
@@ -95,9 +97,10 @@ test("the grants are those that the user's layout and access file lack", async (
   assert.deepEqual(valuesIn('_grants.yaml').grants, [
     {
       namespaces: ['billing'],
+      ...WRITER,
       read: ['secret/granted/a', 'secret/teams/shop', 'secret/teams/shop/db'],
     },
-    { namespaces: ['billing', 'shop'], read: ['secret/teams/shopping/db'] },
+    { namespaces: ['billing', 'shop'], ...WRITER, read: ['secret/teams/shopping/db'] },
   ]);
   assert.equal(valuesIn('shop.yaml').global.imageRegistry, 'registry.example/team');
   assert.match(printed, /gets no role/);

@@ -98,7 +98,7 @@ test("only the writer gets a grant, for each path that it can't read yet", async
   ];
   assert.deepEqual(valuesIn('_grants.yaml'), {
     engines: { 'old/kv': 1 },
-    grants: [{ namespaces: ['writers'], read }],
+    grants: [{ namespaces: ['writers'], 'service-accounts': ['converted-writer'], read }],
   });
 });
 
