@@ -78,7 +78,7 @@ Other flags of helm install, such as --wait and --username, are also accepted.
 
 Examples:
   kubernetes-vault check web.yaml
-  kubernetes-vault check -R . -n shop --strict
+  kubernetes-vault check -R . -n shop --strict --access-file access.yaml
   kubernetes-vault check overlays/prod -n shop --strict --vault
   kubernetes-vault check db ./chart -n shop -f db-values.yaml
   kubernetes-vault check db example/db --version 2.1.0 -n shop --set auth.existingSecret=from-vault.db

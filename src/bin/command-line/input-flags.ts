@@ -57,6 +57,12 @@ export function addInput(command: Command): (operands: readonly string[]) => Inp
     )
     .option('-k, --kustomize <folder>', 'a kustomization; can be repeated', collect)
     .option('-R, --recursive', 'read directories recursively')
+    .addOption(
+      new Option(
+        '--access-file <file>',
+        'the access file, with your layout, grants and groups',
+      ).conflicts('folder'),
+    )
     .option(
       '--folder <path>',
       `the namespaces' folders in Vault, such as secret/teams/{namespace} (default: ${DEFAULT_LAYOUT})`,
@@ -73,13 +79,15 @@ export function addInput(command: Command): (operands: readonly string[]) => Inp
   const parseOptions = command.parseOptions.bind(command);
   command.parseOptions = (words) => parseOptions(withoutFurtherFlags(words, command, chartFlags));
   return (operands) => {
-    const { namespace, kustomize, recursive, kubeVersion, folder, env } = command.opts<Input>();
+    const { namespace, kustomize, recursive, kubeVersion, accessFile, folder, env } =
+      command.opts<Input>();
     return {
       operands,
       kustomize,
       recursive,
       namespace,
       kubeVersion,
+      accessFile,
       folder,
       env,
       valueFlags,

@@ -2,13 +2,7 @@
 import { stringify } from 'yaml';
 import { A_REAL_SECRET, FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import type { KubeObject } from '../../shared/wire/kubernetes.ts';
-import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import {
-  DEFAULT_LAYOUT,
-  isLeftAlone,
-  namespaceAssumption,
-  type Target,
-} from '../common/model/target.ts';
+import { folderIn, isLeftAlone, namespaceAssumption, type Target } from '../common/model/target.ts';
 import { namesSecret, placesIn } from '../common/references/places.ts';
 import type { Verdict } from './verdicts.ts';
 
@@ -22,7 +16,7 @@ export function adviceFor(
   objects: readonly KubeObject[],
   target: Target,
 ): string {
-  const { namespace, folder = DEFAULT_LAYOUT } = target;
+  const { namespace } = target;
   // The chart vault-secrets can't run where pods are not served, and reads the folder of its own namespace.
   const home = isLeftAlone(target) ? 'platform' : namespace;
   // Several inputs can have a verdict on the same name.
@@ -46,9 +40,7 @@ export function adviceFor(
       ...new Set(uses.length > 0 ? uses.map((use) => use.namespace) : [namespace]),
     ];
     const entry = {
-      from: isDefined
-        ? 'THE PATH IN vault-as-secret'
-        : `${namespaceFolder(folder, home)}/${inVault}`,
+      from: isDefined ? 'THE PATH IN vault-as-secret' : `${folderIn(target, home)}/${inVault}`,
       type: TYPES.find(([pattern]) => uses.some(({ path }) => pattern.test(path)))?.[1],
       namespaces: namespaces.join() === home ? undefined : namespaces,
     };

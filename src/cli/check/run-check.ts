@@ -1,14 +1,22 @@
 /** Implements `kubernetes-vault check`: says whether the pods of a chart or of manifests will get their secrets. */
 
 import { messageOf } from '../../shared/base/errors.ts';
+import { text } from '../../shared/base/json.ts';
 import { choiceIn, withChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { checkChoice } from '../../shared/kube/api/kubeconfig-choice.ts';
-import type { VaultDeps } from '../common/caller/login.ts';
+import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
+import { withAccessFile } from '../common/inputs/access-file.ts';
 import { readInputs } from '../common/inputs/all-inputs.ts';
 import { type Input, namespaceOf } from '../common/inputs/inputs.ts';
 import { releaseOf } from '../common/inputs/operands.ts';
+import type { Rendering } from '../common/inputs/render.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
-import { hasAssumedNamespace, namespaceAssumption } from '../common/model/target.ts';
+import {
+  DEFAULT_LAYOUT,
+  hasAssumedNamespace,
+  namespaceAssumption,
+  type Target,
+} from '../common/model/target.ts';
 import { withPossibleChanges } from './changed-values.ts';
 import { formatReport } from './format.ts';
 import { printable } from './model.ts';
@@ -16,6 +24,7 @@ import { type ReportOptions, report } from './report.ts';
 import { workloadsOf } from './scoped-inputs.ts';
 import { type Trial, tryVault } from './try-vault.ts';
 import { unreadSubfolders } from './unread-subfolders.ts';
+import { permissionsInVault } from './vault-permissions.ts';
 
 export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
   /** Any format other than `json` gives text. */
@@ -36,7 +45,7 @@ const ERASE_TO_END_OF_LINE = '\u001b[K';
 const EXIT = { served: 0, notServed: 1, badInput: 2 } as const;
 
 export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<number> {
-  const command = {
+  const flags = {
     ...given,
     namespace: namespaceFor(given, deps),
     // The apps of a whole repository rarely share one namespace.
@@ -47,23 +56,26 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     onProgress: (done: number, total: number) => showProgress(done, total, deps),
   };
   try {
-    const inputs = await readInputs(command, deps.variables, supervision);
+    const stated = withAccessFile(flags, deps.readFile);
+    const inputs = await readInputs(stated, deps.variables, supervision);
+    using caller = stated.vault ? await logInAsReader(deps) : undefined;
+    const command = caller ? await withPermissions(stated, inputs.renderings, caller) : stated;
     const workloads = workloadsOf(inputs.renderings, command);
     if (
       command.vault &&
       workloads.some((one) => one.isServed && hasAssumedNamespace(one.original, command))
     )
       deps.complain(`Note: ${namespaceAssumption(command)}.\n`);
-    const tried = command.vault ? await tryVault(workloads, command.show ?? [], deps) : undefined;
+    const tried = caller && (await tryVault(workloads, command.show ?? [], caller));
     const checked = tried?.workloads ?? workloads.map(withPossibleChanges);
     const skipped = [...inputs.skipped, ...unreadSubfolders(inputs, command)];
     const result = report({ ...inputs, skipped }, command, checked);
-    const text = formatReport(result, command.output, command.recursive);
+    const printed = formatReport(result, command.output, command.recursive);
     const hasChart = inputs.renderings.some(({ lookups }) => lookups !== undefined);
     for (const note of notesOnFlags(command, hasChart)) deps.complain(`Note: ${note}\n`);
-    if (command.show === undefined) deps.print(text);
+    if (command.show === undefined) deps.print(printed);
     else {
-      deps.complain(text);
+      deps.complain(printed);
       const contents = command.show.map((name) => contentOf(name, tried));
       for (const content of contents) {
         deps.print(content);
@@ -73,10 +85,25 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     return result.ok ? EXIT.served : EXIT.notServed;
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    const subject = releaseOf(command) ? 'the chart was' : 'the manifests were';
+    const subject = releaseOf(flags) ? 'the chart was' : 'the manifests were';
     deps.complain(formatInputError(`${subject} not checked`, error));
     return EXIT.badInput;
   }
+}
+
+/** The access file takes precedence, because it may have a change that is not applied yet. */
+async function withPermissions<Command extends Target>(
+  command: Command,
+  renderings: readonly Rendering[],
+  caller: Caller,
+): Promise<Command> {
+  if (command.permissions !== undefined) return command;
+  const namespaces = renderings
+    .flatMap(({ objects }) => objects)
+    .map(({ metadata }) => text(metadata?.namespace) ?? command.namespace);
+  const layout = command.folder ?? DEFAULT_LAYOUT;
+  const permissions = await permissionsInVault(caller, layout, new Set(namespaces));
+  return { ...command, permissions, hidesPermissions: permissions === undefined };
 }
 
 function showProgress(done: number, total: number, { showsProgress, complain }: CheckDeps): void {

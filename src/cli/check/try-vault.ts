@@ -4,7 +4,7 @@ import { TemplateError } from '../../pod/secrets/template/template.ts';
 import type { Output } from '../../pod/secrets/write/outputs.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
-import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
+import type { Caller } from '../common/caller/login.ts';
 import { POOL_SIZE } from '../common/caller/pool.ts';
 import { type Rendering, readAhead } from '../common/caller/read-ahead.ts';
 import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from '../common/caller/render.ts';
@@ -40,9 +40,8 @@ const notTried = (message: string): Finding => warning('not-tried', message);
 export async function tryVault(
   checked: readonly CheckedWorkload[],
   namesToShow: readonly string[],
-  deps: VaultDeps,
+  caller: Caller,
 ): Promise<Trial> {
-  using caller = await logInAsReader(deps);
   const workloads: CheckedWorkload[] = [];
   const contents = new Map<string, Buffer[]>(namesToShow.map((name) => [name, []]));
   for await (const { workload, ...rendering } of withSecretsRead(checked, caller)) {
@@ -198,7 +197,7 @@ async function readOnlyKv(
     if (!isInFolder(request.path, own))
       throw new NotTriedError(request, error.message, isKv ? notTried : unchecked);
     throw new InputError(
-      `${error.message}: ask your platform team for access to ${own.folder}, or name another layout with --folder`,
+      `${error.message}: ask your platform team for access to ${own.folder}, or specify another folder with --access-file or --folder`,
     );
   }
 }

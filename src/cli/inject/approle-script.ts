@@ -3,11 +3,11 @@
  * prints the authorization rules for the chart's values. An administrator runs the script, but tenants wrote the
  * manifests, so text from a manifest reaches a command only if it is a valid name.
  */
-import { text } from '../../shared/base/json.ts';
 import { shellCommand } from '../../shared/base/shell-quote.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import type { App } from '../common/admission/policy.ts';
+import { serviceAccountOf } from '../common/model/workloads.ts';
 import type { EvaluatedApp } from './predict-failures.ts';
 
 /**
@@ -20,7 +20,7 @@ const VALID_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/;
 export function scriptBlockers(app: EvaluatedApp, mount: string): string[] {
   const { agent, role } = app.variables;
   const authPath = agent['auth-path'];
-  const names = { namespace: app.namespace, 'service account': serviceAccountOf(app) };
+  const names = { namespace: app.namespace, 'service account': serviceAccountOf(app.pod) };
   return [
     ...(parseRoleName(role) === undefined ? ['vault.hashicorp.com/role names no role'] : []),
     ...Object.entries(names)
@@ -32,10 +32,6 @@ export function scriptBlockers(app: EvaluatedApp, mount: string): string[] {
       ? [`it logs in at ${authPath}, but this cluster's mount (--auth-path) is auth/${mount}`]
       : []),
   ];
-}
-
-function serviceAccountOf({ pod }: App): string {
-  return text(pod.spec?.serviceAccountName) ?? text(pod.spec?.serviceAccount) ?? 'default';
 }
 
 export function isOnHostNetwork({ pod }: App): boolean {
@@ -92,7 +88,7 @@ function moveCommand(app: EvaluatedApp, mount: string): string {
     `auth/${mount}/role/${role}`,
     `auth/${env['VAULT_APPROLE_MOUNT'] ?? 'approle'}/role/${role}`,
     app.namespace,
-    serviceAccountOf(app),
+    serviceAccountOf(app.pod),
     String(isOnHostNetwork(app)),
   );
 }

@@ -1,14 +1,14 @@
 /** Implements `kubernetes-vault run`: runs a command with the variables and files of a workload's container. */
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
-import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
+import { withAccessFile } from '../common/inputs/access-file.ts';
 import { type Input, namespaceOf, readInput } from '../common/inputs/inputs.ts';
 import { type Operands, pathsOf, releaseOf, separateChart } from '../common/inputs/operands.ts';
 import { isFile, isFolder } from '../common/inputs/paths.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
-import { DEFAULT_LAYOUT } from '../common/model/target.ts';
+import { folderIn } from '../common/model/target.ts';
 import { type Choice, chooseApp } from './choose.ts';
 import { type EnvironmentOptions, environmentFor } from './environment.ts';
 import { GuardedReader } from './guarded-reader.ts';
@@ -34,7 +34,7 @@ const NOT_STARTED = 2;
 
 export async function runApp(command: RunCommand, deps: RunDeps): Promise<number> {
   try {
-    return passOn(await runAndCleanUp(command, deps));
+    return passOn(await runAndCleanUp(withAccessFile(command, deps.readFile), deps));
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     deps.complain(formatInputError('the command was not started', error));
@@ -65,7 +65,7 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
   await using atEnd = new AsyncDisposableStack();
   const caller = atEnd.use(await logInAsReader(deps));
   const supervisor = atEnd.use(new Supervisor());
-  const folder = namespaceFolder(command.folder ?? DEFAULT_LAYOUT, namespace);
+  const folder = folderIn(command, namespace);
   const reader = atEnd.use(new GuardedReader({ caller, consent: command, folder, say }));
   const shell = command.passToken
     ? withToken(deps.variables, caller)

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tryVault } from '../../../src/cli/check/try-vault.ts';
+import { logInAsReader } from '../../../src/cli/common/caller/login.ts';
 import { type Finding, mistake } from '../../../src/cli/common/lint/finding.ts';
 import { checkWorkloads } from '../../../src/cli/common/lint/workloads.ts';
 import type { ManifestObject } from '../../../src/cli/common/manifests/shapes.ts';
@@ -33,12 +34,13 @@ async function check(
     findings: earlier,
   }));
   const variables = { VAULT_ADDR: vault.addr, VAULT_TOKEN: token };
-  const tried = await tryVault(workloads, [], {
+  using caller = await logInAsReader({
     variables,
     readFile: readTextSync,
     clock: systemClock,
     complain() {},
   });
+  const tried = await tryVault(workloads, [], caller);
   return tried.workloads
     .flatMap(({ findings }) => findings)
     .filter(({ message }) => /expire/.test(message))

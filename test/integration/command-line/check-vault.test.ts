@@ -49,7 +49,7 @@ async function check(items: readonly object[], flag = '--vault', variables = {})
     ).stdin?.end(stringify({ kind: 'List', items }, { lineWidth: 0 }));
   });
   for (const one of sent)
-    assert.match(one, /^GET \/v1\/(secret\/data|old|sys\/(internal\/ui\/)?mounts)\b/);
+    assert.match(one, /^GET \/v1\/(secret\/data|old|sys\/(internal\/ui\/)?mounts|sys\/policies)\b/);
   return printed;
 }
 

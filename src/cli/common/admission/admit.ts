@@ -1,10 +1,11 @@
 /** Evaluates this version's own admission policies, as if the installation had every feature switched on. */
 import { text } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
+import type { Group } from '../../../shared/wire/access.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import type { ContainerInputs } from '../model/pod-model.ts';
-import { annotationsOf, type Workload } from '../model/workloads.ts';
+import { annotationsOf, serviceAccountOf, type Workload } from '../model/workloads.ts';
 import { ownPolicies } from './own-policies.ts';
 import {
   evaluatePolicy,
@@ -28,12 +29,22 @@ export interface Admission {
   readonly wasInjected: boolean;
 }
 
+interface Installation {
+  /** Its `injection.env`. */
+  readonly env?: Environment | undefined;
+  /** The group of the pod's namespace. */
+  readonly group?: Group | undefined;
+}
+
 /**
  * Removes what `inject` has added to the pod.
- * @param env the installation's `injection.env`
  * @throws InputError, also when the caller reads a policy's variable
  */
-export function admit(workload: Workload, layout: string, env: Environment = {}): Admission {
+export function admit(
+  workload: Workload,
+  layout: string,
+  { env, group }: Installation = {},
+): Admission {
   const { pod, namespace } = workload;
   policies ??= policiesIn(ownPolicies());
   const wasInjected = uninject(pod, policies.additions) !== undefined;
@@ -43,6 +54,7 @@ export function admit(workload: Workload, layout: string, env: Environment = {})
     login: JSON.stringify(login),
     namespaceRoles: JSON.stringify({ ...login, loginMount: 'any', folder: layout }),
     fromVault: JSON.stringify(namespaceFolder(layout, namespace)),
+    groups: JSON.stringify(group ? [{ namespace, name: group.name, folder: group.folder }] : []),
     roleId: "'any'",
   };
   const configured = ([own]: readonly Policy[]): Policy => ({
@@ -55,7 +67,7 @@ export function admit(workload: Workload, layout: string, env: Environment = {})
   const environment = {
     ...Object.fromEntries(Object.keys(policy.podFields).map((name) => [name, UNKNOWN])),
     POD_NAMESPACE: namespace,
-    POD_SERVICE_ACCOUNT: text(pod.spec?.serviceAccountName) ?? 'default',
+    POD_SERVICE_ACCOUNT: serviceAccountOf(pod),
     ...env,
     ...Object.fromEntries(
       Object.entries(policy.asksUs ? policy.initEnv : {}).filter(([, value]) => value),

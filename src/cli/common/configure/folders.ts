@@ -16,7 +16,8 @@ import { otherClusters, policyPath } from './vault-state.ts';
 /** Folders as `vault kv get` writes them, such as `secret/apps/{namespace}/`. */
 type Layout = string;
 
-const ROLE_TEMPLATE = /\{\{ *identity\.entity\.aliases\.([^.{}]+)\.metadata\.role_name *\}\}/g;
+export const ROLE_TEMPLATE =
+  /\{\{ *identity\.entity\.aliases\.([^.{}]+)\.metadata\.role_name *\}\}/g;
 
 function layoutOf(folder: string): Layout {
   return `${namespaceFolder(folder, NAMESPACE_PLACEHOLDER)}/`;

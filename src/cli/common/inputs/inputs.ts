@@ -24,6 +24,7 @@ const STANDARD_INPUT = 'standard input';
 
 export interface Input extends Operands, Omit<Target, 'namespace'> {
   readonly namespace?: string | undefined;
+  readonly accessFile?: string | undefined;
 }
 
 /**

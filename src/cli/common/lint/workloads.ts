@@ -10,6 +10,7 @@ import { Scope } from '../model/scope.ts';
 import { DEFAULT_LAYOUT, type Target } from '../model/target.ts';
 import {
   annotationsOf,
+  namesRole,
   namesSecretFromVault,
   type Workload,
   workloadsIn,
@@ -19,6 +20,7 @@ import { type Finding, warning } from './finding.ts';
 import { Locator } from './locator.ts';
 import type { OwnFolder } from './own-folder.ts';
 import { checkPlan } from './plan.ts';
+import { neededGrant, neededRole, unservedNamespace } from './rules/access.ts';
 import {
   ignoredAnnotations,
   injectorAnnotations,
@@ -37,9 +39,6 @@ import {
   lateConfigMap,
   missingConfigMap,
   misspeltSecrets,
-  neededGrant,
-  neededRole,
-  unservedNamespace,
 } from './rules/cluster.ts';
 import { unreportedDenials } from './rules/denials.ts';
 import { expiringSecrets } from './rules/expiry.ts';
@@ -126,12 +125,23 @@ export function checkWorkloads(
     workloadsIn(copy, () => target.namespace).map((workload) => {
       const { title, namespace, pod } = workload;
       const layout = target.folder ?? DEFAULT_LAYOUT;
-      const folder = namespaceFolder(layout, namespace);
+      const group = namesRole(pod) ? undefined : target.permissions?.homeOf(namespace).group;
+      const folder = group?.folder ?? namespaceFolder(layout, namespace);
       // A copy that is checked separately is for another cluster, which has its own ConfigMap.
       const isRepeated = scope.copiesOf(original).some((one) => !together.has(one));
       const configMaps = templateConfigMap(workload, scope, isRepeated ? original : undefined);
       const locate = new Locator(original, workload, configMaps.values().next().value);
-      const written = { ...workload, original, scope, locate, configMaps, target, folder, layout };
+      const written = {
+        ...workload,
+        original,
+        scope,
+        locate,
+        configMaps,
+        target,
+        folder,
+        layout,
+        group,
+      };
       const isListed = annotationsAskingFor('secrets').some((key) => key in annotationsOf(pod));
       const result = applyRules(written, isListed);
       const excuses = excusesFor(written, result.environment);
@@ -159,13 +169,13 @@ function applyRules(
   written: WrittenPod,
   isListed: boolean,
 ): Pick<CheckedWorkload, 'inputs' | 'environment' | 'files' | 'entries' | 'findings' | 'isServed'> {
-  const { target, folder, layout } = written;
+  const { target, folder, layout, group } = written;
   const findings = notStrings(written);
   const unplanned = { environment: {}, files: [], findings, isServed: false };
   // The API server refuses such a pod before any policy sees it.
   if (findings.some(({ severity }) => severity === 'mistake')) return unplanned;
   try {
-    const admission = admit(written, layout, target.env);
+    const admission = admit(written, layout, { env: target.env, group });
     const planned = { ...written, ...admission, ...checkPlan(written, admission.inputs, folder) };
     // If a policy can't be evaluated, as with a placeholder for a number, the other rules' findings are unreliable too.
     findings.push(...RULES.flatMap((rule) => rule(planned)));

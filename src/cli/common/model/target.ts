@@ -1,8 +1,10 @@
 /** What the commands assume about the cluster and the installation that the manifests are meant for. */
 import { text } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { inputOf } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
+import type { Permissions } from './permissions.ts';
 
 /** Where the chart is installed. */
 export interface Target {
@@ -13,6 +15,10 @@ export interface Target {
   readonly controllerNamespace?: string | undefined;
   /** The layout of the namespaces' folders in Vault. */
   readonly folder?: string | undefined;
+  /** What the pods' roles can use, if that is known. */
+  readonly permissions?: Permissions | undefined;
+  /** Whether `--vault` has asked for the permissions in vain. */
+  readonly hidesPermissions?: boolean | undefined;
   /** The installation's `injection.env`. */
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
@@ -30,6 +36,14 @@ export function namespaceAssumption({ namespace }: Target): string {
 }
 
 export const DEFAULT_LAYOUT = 'secret/apps';
+
+/** What `./` means in a namespace, for a pod that names no role. */
+export function folderIn(
+  { folder = DEFAULT_LAYOUT, permissions }: Omit<Target, 'namespace'>,
+  namespace: string,
+): string {
+  return permissions?.homeOf(namespace).folder ?? namespaceFolder(folder, namespace);
+}
 
 export const CONTROLLER_NAMESPACE = 'kubernetes-vault';
 

@@ -4,6 +4,7 @@ import { type Fields, fields, isObject, text } from '../../../shared/base/json.t
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { namedSecrets } from '../../../shared/kube/named-secrets.ts';
+import { annotationsAskingFor } from '../../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
 import type {
   KubeObject,
@@ -167,6 +168,16 @@ export function namesSecretFromVault(pod: PodTemplate): boolean {
 
 export function annotationsOf(pod: PodTemplate): StringMap {
   return pod.metadata?.annotations ?? {};
+}
+
+/** The API server fills in a missing name from the deprecated field. */
+export function serviceAccountOf({ spec }: PodTemplate): string {
+  return text(spec?.serviceAccountName) || text(spec?.serviceAccount) || 'default';
+}
+
+/** Such a pod doesn't get the role of its namespace, group or service account. */
+export function namesRole(pod: PodTemplate): boolean {
+  return annotationsAskingFor('login').some((key) => key in annotationsOf(pod));
 }
 
 /**

@@ -1,32 +1,18 @@
 /** The rules for what a pod needs around it. They only warn, because the cluster may have what the input lacks. */
 
-import { secretsRequestedBy } from '../../../../pod/secrets/plan/plan.ts';
 import { text } from '../../../../shared/base/json.ts';
 import { nearestName } from '../../../../shared/base/nearest-name.ts';
 import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
 import { namedSecrets } from '../../../../shared/kube/named-secrets.ts';
 import { ANNOTATION } from '../../../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../../../shared/wire/from-vault.ts';
-import { formatGrant, isGrantable, mergeGrants } from '../../../../shared/wire/grant.ts';
 import type { KubeObject } from '../../../../shared/wire/kubernetes.ts';
-import { APPLY_COMMAND } from '../../../../shared/wire/setup-remedy.ts';
-import { UNKNOWN } from '../../admission/admit.ts';
 import { byName } from '../../model/scope.ts';
-import { hasAssumedNamespace, isLeftAlone, namespaceAssumption } from '../../model/target.ts';
-import { annotationsOf } from '../../model/workloads.ts';
 import { NEARLY_PREFIX } from '../../references/places.ts';
-import { type Finding, mistake, warning } from '../finding.ts';
+import { type Finding, warning } from '../finding.ts';
 import { lackedConnections } from '../network.ts';
-import { asInGrant, isInFolder } from '../own-folder.ts';
 import { renamedConfigMaps } from '../template-configmap.ts';
-import { configMapOf, type PlannedPod } from './rule.ts';
-
-/** For a message that may be wrong in another namespace. A grant for the wrong one would open a team's secret to another team. */
-function inNamespaceOf({ original, target }: PlannedPod, message: string): string {
-  return hasAssumedNamespace(original, target)
-    ? `${namespaceAssumption(target)}. Otherwise, ${message}`
-    : message;
-}
+import { asksOnlyByAnnotation, configMapOf, inNamespaceOf, type PlannedPod } from './rule.ts';
 
 export function missingConfigMap(pod: PlannedPod): Finding[] {
   const { inputs, configMaps, namespace, scope, locate } = pod;
@@ -104,26 +90,6 @@ export function lateConfigMap(pod: PlannedPod): Finding[] {
   ];
 }
 
-/** For a pod with a virtual Secret, the verdict on that Secret already covers the namespace and the network. */
-function asksOnlyByAnnotation({ policy, inputs }: PlannedPod): boolean {
-  return policy.asksUs && !inputs.environment['SECRET_REFERENCES'];
-}
-
-export function unservedNamespace(pod: PlannedPod): Finding[] {
-  const { namespace, target } = pod;
-  if (!(asksOnlyByAnnotation(pod) && isLeftAlone({ ...target, namespace }))) return [];
-  const isDenied = !pod.wasInjected && !hasAssumedNamespace(pod.original, target);
-  return [
-    (isDenied ? mistake : warning)(
-      'unserved-namespace',
-      inNamespaceOf(
-        pod,
-        `pods in ${namespace} are not served: use another namespace, or a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)`,
-      ),
-    ),
-  ];
-}
-
 export function blockedConnections(planned: PlannedPod): Finding[] {
   if (!asksOnlyByAnnotation(planned)) return [];
   const { pod, namespace, scope, target } = planned;
@@ -138,51 +104,6 @@ export function blockedConnections(planned: PlannedPod): Finding[] {
       ),
     ),
   );
-}
-
-export function neededGrant(pod: PlannedPod): Finding[] {
-  const { policy, files, namespace, folder, layout, locate } = pod;
-  if (policy.loginMethod !== 'namespace') return [];
-  const outside = files
-    .flatMap((file) => (file.source.kind === 'variables' ? file.source.variables : file))
-    .flatMap((file) => secretsRequestedBy(file).map(({ request }) => ({ ...request, file })))
-    .filter(({ path }) => !(isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)));
-  const needed = outside.map(({ path, args }) => {
-    const access = { [args ? 'write' : 'read']: [asInGrant(path, layout)] };
-    return { namespace, read: [], write: [], ...access };
-  });
-  const grant = mergeGrants(needed);
-  if (!grant) return [];
-  const countIn = (access: 'read' | 'write') =>
-    new Set(needed.flatMap((one) => one[access]).filter(isGrantable)).size;
-  const [shown, total] = [
-    grant.read.length + grant.write.length,
-    countIn('read') + countIn('write'),
-  ];
-  const part = shown < total ? ` all ${total} paths, which begin with` : '';
-  return [
-    warning(
-      'needs-grant',
-      inNamespaceOf(
-        pod,
-        `a path outside ${folder} needs a grant, which ${APPLY_COMMAND} creates. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
-      ),
-      outside[0] && locate.output(outside[0].file.path),
-    ),
-  ];
-}
-
-/** Only the namespace role exists without anyone's help, and has rights that the check knows. */
-export function neededRole({ policy, pod, locate }: PlannedPod): Finding[] {
-  if (!policy.asksUs || policy.loginMethod === 'namespace') return [];
-  const key = policy.loginMethod === 'role' ? ANNOTATION.role : ANNOTATION.approle;
-  return [
-    warning(
-      'needs-role',
-      `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod is allowed to use it, and which paths it can read`,
-      locate.annotation(key),
-    ),
-  ];
 }
 
 /** Such as `from-valut.db`. The verdicts already cover a prefix that only has the wrong case or punctuation. */

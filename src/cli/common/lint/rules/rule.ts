@@ -2,6 +2,7 @@
 
 import type { PlannedFile } from '../../../../pod/secrets/plan/planned-file.ts';
 import { fields, text } from '../../../../shared/base/json.ts';
+import type { Group } from '../../../../shared/wire/access.ts';
 import {
   ANNOTATION,
   ANNOTATION_PREFIX,
@@ -15,7 +16,7 @@ import type { Origin } from '../../manifests/origins.ts';
 import type { ManifestObject } from '../../manifests/shapes.ts';
 import type { PodModel } from '../../model/pod-model.ts';
 import type { Scope } from '../../model/scope.ts';
-import type { Target } from '../../model/target.ts';
+import { hasAssumedNamespace, namespaceAssumption, type Target } from '../../model/target.ts';
 import { annotationsOf, type Workload } from '../../model/workloads.ts';
 import type { PlannedEntry } from '../../model/writer-entries.ts';
 import type { Finding } from '../finding.ts';
@@ -31,6 +32,8 @@ export interface LocatedPod extends Workload, PodModel {
 export interface WrittenPod extends LocatedPod, OwnFolder {
   readonly scope: Scope;
   readonly target: Target;
+  /** The group whose role and folder the pod gets. */
+  readonly group: Group | undefined;
 }
 
 export interface Plan {
@@ -104,4 +107,16 @@ export function withOwnExample(message: string, folder: string): string {
 /** Whether the pod has an init container, from the policy or of its own. */
 export function isServed({ policy, pod }: PlannedPod): boolean {
   return policy.asksUs || ANNOTATION.initContainer in annotationsOf(pod);
+}
+
+/** For a pod with a virtual Secret, the verdict on that Secret already covers the namespace and the network. */
+export function asksOnlyByAnnotation({ policy, inputs }: PlannedPod): boolean {
+  return policy.asksUs && !inputs.environment['SECRET_REFERENCES'];
+}
+
+/** For a message that may be wrong in another namespace. A grant for the wrong one would open a team's secret to another team. */
+export function inNamespaceOf({ original, target }: PlannedPod, message: string): string {
+  return hasAssumedNamespace(original, target)
+    ? `${namespaceAssumption(target)}. Otherwise, ${message}`
+    : message;
 }

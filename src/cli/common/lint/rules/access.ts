@@ -1,0 +1,148 @@
+/** The rules for whether a pod gets a role, and whether that role can use the pod's paths. */
+
+import { secretsRequestedBy } from '../../../../pod/secrets/plan/plan.ts';
+import { text } from '../../../../shared/base/json.ts';
+import type { PodIdentity } from '../../../../shared/wire/access.ts';
+import { ANNOTATION } from '../../../../shared/wire/annotations.ts';
+import {
+  formatGrant,
+  formatPaths,
+  isGrantable,
+  type MissingGrant,
+  mergeGrants,
+  ownServiceAccount,
+} from '../../../../shared/wire/grant.ts';
+import { APPLY_COMMAND } from '../../../../shared/wire/setup-remedy.ts';
+import { FORMS } from '../../access/options/names.ts';
+import { UNKNOWN } from '../../admission/admit.ts';
+import type { PathRequest } from '../../model/permissions.ts';
+import { hasAssumedNamespace, isLeftAlone } from '../../model/target.ts';
+import { annotationsOf, serviceAccountOf } from '../../model/workloads.ts';
+import { type Finding, mistake, unchecked, warning } from '../finding.ts';
+import { asInGrant, isInFolder } from '../own-folder.ts';
+import { asksOnlyByAnnotation, inNamespaceOf, type PlannedPod } from './rule.ts';
+
+export function unservedNamespace(pod: PlannedPod): Finding[] {
+  const { namespace, target } = pod;
+  const isAssumed = hasAssumedNamespace(pod.original, target);
+  const report = (isCertain: boolean, message: string) => [
+    (isCertain ? mistake : warning)('unserved-namespace', inNamespaceOf(pod, message)),
+  ];
+  if (isLeftAlone({ ...target, namespace })) {
+    const message = `pods in ${namespace} are not served: use another namespace, or a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)`;
+    return asksOnlyByAnnotation(pod) ? report(!pod.wasInjected && !isAssumed, message) : [];
+  }
+  if (!getsNoRole(pod)) return [];
+  return report(
+    !isAssumed,
+    `the access file gives the namespace ${namespace} no role: use another namespace, or ask your platform team to add it to namespaces or to a group`,
+  );
+}
+
+/** A name that is not valid has a placeholder, which another tool may fill in. */
+function getsNoRole({ policy, namespace, target }: PlannedPod): boolean {
+  if (!policy.asksUs || policy.loginMethod !== 'namespace') return false;
+  return FORMS.label.test(namespace) && target.permissions?.serves(namespace) === false;
+}
+
+interface OutsidePath extends PathRequest {
+  /** The file or variable that needs the path. */
+  readonly output: string;
+}
+
+export function neededGrant(pod: PlannedPod): Finding[] {
+  if (pod.policy.loginMethod !== 'namespace' || getsNoRole(pod)) return [];
+  const { namespace, target, locate } = pod;
+  const { permissions } = target;
+  const account = serviceAccountOf(pod.pod);
+  const identity = {
+    namespace,
+    serviceAccount: FORMS.serviceAccount.test(account) ? account : 'SERVICE-ACCOUNT',
+  };
+  const outside = deniedPaths(pod, identity);
+  const isUndecided = (one: OutsidePath) =>
+    target.hidesPermissions === true && isOwnDatabaseRole(one, namespace);
+  const notes = outside.filter(isUndecided).map(({ path, output }) => ({
+    ...unchecked(
+      `whether the pod may use ${path} was not checked, because Vault doesn't show your token this cluster's policies. It requires database-roles or a grant: to check that, add --access-file`,
+    ),
+    origin: locate.output(output),
+  }));
+  const missing = outside.filter((one) => !isUndecided(one));
+  const [first] = missing;
+  const advice = first && adviceFor(missing, identity, pod);
+  if (!advice) return notes;
+  const isCertain =
+    permissions?.source === 'access-file' &&
+    !hasAssumedNamespace(pod.original, target) &&
+    FORMS.label.test(namespace) &&
+    identity.serviceAccount === account;
+  const toFinding = isCertain ? mistake : warning;
+  return [
+    toFinding('needs-grant', inNamespaceOf(pod, advice), locate.output(first.output)),
+    ...notes,
+  ];
+}
+
+/** The paths outside the pod's folder, except for those that the pod is known to have. */
+function deniedPaths(pod: PlannedPod, identity: PodIdentity): OutsidePath[] {
+  const { files, layout, target } = pod;
+  return files
+    .flatMap((file) => (file.source.kind === 'variables' ? file.source.variables : file))
+    .flatMap((file) => secretsRequestedBy(file).map(({ request }) => ({ ...request, file })))
+    .filter(({ path }) => !(isInFolder(path, pod) || path.includes(UNKNOWN)))
+    .flatMap(({ path: written, args, file }) => {
+      const kind = args ? 'write' : 'read';
+      const path = asInGrant(written, layout);
+      // In another engine, data can be the name of a folder.
+      const isAllowed = [path, written].some((one) =>
+        target.permissions?.allows(identity, { path: one, kind }),
+      );
+      return isAllowed || !isGrantable(path) ? [] : { path, kind, output: file.path };
+    });
+}
+
+/** Whether the path has the shape that `database-roles` opens to the namespace. */
+function isOwnDatabaseRole({ path, kind }: PathRequest, namespace: string): boolean {
+  const [, owner] = /\/(?:static-)?creds\/([^./]+)\.[^/]+$/.exec(path) ?? [];
+  return kind === 'read' && owner === namespace;
+}
+
+function adviceFor(
+  missing: readonly PathRequest[],
+  identity: PodIdentity,
+  { folder, group, target: { permissions } }: PlannedPod,
+): string | undefined {
+  const needed = missing.map(
+    ({ path, kind }): MissingGrant => ({ ...identity, read: [], write: [], [kind]: [path] }),
+  );
+  const grant = mergeGrants(needed);
+  if (grant === undefined) return undefined;
+  const total = new Set(missing.map(({ path, kind }) => `${kind} ${path}`)).size;
+  const isCut = grant.read.length + grant.write.length < total;
+  const part = isCut ? ` all ${total} paths, which begin with` : '';
+  if (group !== undefined)
+    return `the group ${group.name} has no access to a path outside its folder, ${folder}. To use the group's own secret, write ./NAME. If every namespace of the group may use the path, ask your platform team to add to the group${part}: ${formatPaths(grant)}`;
+  const cause = `a path outside ${folder} needs a grant, which ${APPLY_COMMAND} creates`;
+  if (permissions === undefined)
+    return `${cause}. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`;
+  const reserved = missing.find((one) => permissions.isGrantedInNamespace(identity, one));
+  if (reserved === undefined)
+    return `${cause}. If the secret's owners agree, ask your platform team to add to access.yaml${part}: ${formatGrant(grant)}`;
+  // A grant for the whole namespace would undo what the file's author has intended.
+  const narrow = { ...grant, serviceAccount: ownServiceAccount(grant) ?? 'SERVICE-ACCOUNT' };
+  return `${reserved.path} is granted only to other service accounts than this pod's, ${identity.serviceAccount}. If the pod may use it, run it with a service account of its own, and ask your platform team to add to access.yaml${part}: ${formatGrant(narrow)}`;
+}
+
+/** Only the namespace role exists without anyone's help, and has rights that the check knows. */
+export function neededRole({ policy, pod, locate }: PlannedPod): Finding[] {
+  if (!policy.asksUs || policy.loginMethod === 'namespace') return [];
+  const key = policy.loginMethod === 'role' ? ANNOTATION.role : ANNOTATION.approle;
+  return [
+    warning(
+      'needs-role',
+      `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod is allowed to use it, and which paths it can read`,
+      locate.annotation(key),
+    ),
+  ];
+}
