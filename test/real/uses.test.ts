@@ -28,7 +28,7 @@ const STARTED = '2026-01-02T03:04:05Z';
 
 const plane = await shared(startControlPlane());
 const { admin, inEffect } = admissionOn(plane);
-for (const name of ['shop', 'idle', 'ways', 'crowded', 'kubernetes-vault'])
+for (const name of ['shop', 'idle', 'ways', 'crowded', 'pr-1', 'pr-2', 'kubernetes-vault'])
   await plane.request('POST', '/api/v1/namespaces', {
     metadata: { name, labels: { [AGENT_LABEL]: 'enabled' } },
   });
@@ -36,7 +36,11 @@ const [editor, viewer] = [
   await teamMember(plane, 'shop', 'edit'),
   await teamMember(plane, 'idle', 'view'),
 ];
-await helmOn(plane).install('logins');
+const GROUP = { name: 'previews', namespaces: ['pr-*'], folder: 'previews/web' };
+await helmOn(plane).install(
+  'logins',
+  `--set-json=namespaceRoles.groups=${JSON.stringify([GROUP])}`,
+);
 await helmSucceeds(
   'install',
   'secrets',
@@ -196,6 +200,31 @@ test('a folder covers its secrets in all namespaces, whose pods share the layout
     table,
     new RegExp(`Deployment/web +${API} +variable +by a rollout +2 +${STARTED} +1\n`),
   );
+});
+
+test("a preview's pods and workloads use its group's folder, unless they name a role", async () => {
+  const idle = workload('CronJob', OBJECTS.reference);
+  await create('running', OBJECTS.variable, { namespace: 'pr-1' });
+  await create('beside', idle, { namespace: 'pr-1' });
+  await create('alone', idle, { namespace: 'pr-2' });
+  await create('own-role', workload('CronJob', podAskingFor({ env, role: 'web' })), {
+    namespace: 'pr-2',
+  });
+  const found = async (user: typeof admin, ...args: string[]) => {
+    const { users }: Found = JSON.parse(await uses(user, ...args, '-o', 'json'));
+    return users.map(({ name, path }) => `${name} ${path}`);
+  };
+  const inFirst = ['beside previews/web/api', 'running previews/web/api'];
+  assert.deepEqual(await found(admin, 'previews/web', '-A'), [
+    ...inFirst,
+    'alone previews/web/api',
+  ]);
+  assert.deepEqual(await found(admin, './api', '-n', 'pr-2'), [
+    'alone previews/web/api',
+    'own-role kv/pr-2/prod/api',
+  ]);
+  const developer = await teamMember(plane, 'pr-1', 'view');
+  assert.deepEqual(await found(developer, 'from-vault.api', '-n', 'pr-1'), inFirst);
 });
 
 test('with view and no pods, it asks for the folder, and takes it', async () => {

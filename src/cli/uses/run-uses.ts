@@ -3,8 +3,10 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import type { KubeError } from '../../shared/kube/api/kube-error.ts';
+import type { Policy } from '../common/admission/policy.ts';
 import { type Cluster, readCluster } from '../common/readers/cluster.ts';
 import { templateConfigMapsOf } from '../common/readers/plan-app.ts';
+import { readPolicies } from './folders.ts';
 import { findUsers, type User } from './users.ts';
 
 export interface UsesCommand {
@@ -37,15 +39,21 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
   const { path, folder, allNamespaces, output } = command;
   let namespace: string | undefined;
   let cluster: Cluster;
+  let policies: readonly Policy[];
   try {
     namespace = allNamespaces ? undefined : (command.namespace ?? deps.currentNamespace());
-    cluster = await readCluster(deps.connect(), namespace, templateConfigMapsOf);
+    const client = deps.connect();
+    cluster = await readCluster(client, namespace, templateConfigMapsOf);
+    policies = await readPolicies(client);
   } catch (error) {
     deps.complain(`error: ${messageOf(error)}\n`);
     return 1;
   }
   const { forbidden, secretsError } = cluster;
-  const { users, unresolved, pathsOfSecret } = findUsers(cluster, path, folder);
+  const { users, unresolved, pathsOfSecret } = findUsers(cluster, path, {
+    layout: folder,
+    policies,
+  });
   if (output === 'json') {
     deps.print(`${JSON.stringify({ path, namespace, users, unresolved, forbidden }, null, 2)}\n`);
   } else {

@@ -4,12 +4,11 @@ import { isRelative, namesVersion, type SecretRequest } from '../../pod/secrets/
 import type { Owner } from '../../shared/kube/owner.ts';
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
-import { namespaceFolder, parseLayout } from '../../shared/wire/namespace-folder.ts';
 import { parseVersions } from '../../shared/wire/versions.ts';
-import { ourContainer } from '../common/model/our-container.ts';
-import type { App, Cluster } from '../common/readers/cluster.ts';
-import { referencesOf, settingOf, UNKNOWN_VALUE } from '../common/readers/plan-app.ts';
+import type { Cluster } from '../common/readers/cluster.ts';
+import { folderAt, UNKNOWN_VALUE } from '../common/readers/plan-app.ts';
 import { findReads, type Read, type Reader } from '../common/readers/reads.ts';
+import { type FolderSources, homesOf, UNKNOWN_FOLDER } from './folders.ts';
 
 /** The pods of one workload that use one version of a secret in the same way. */
 export interface User extends Owner, Omit<Read, 'request' | 'problem' | 'secretName'> {
@@ -33,28 +32,24 @@ interface Match {
   readonly use: Omit<User, 'pods' | 'since'>;
 }
 
-const UNKNOWN_FOLDER = 'UNKNOWN-FOLDER';
 const NO_FOLDER =
-  "no pod shows the namespace's folder in Vault: name it, as in --folder secret/apps";
+  "no pod shows the namespace's folder in Vault: name it, as in --folder secret/apps. In a group's namespace, start a pod, or get permission to list mutatingadmissionpolicies";
 
-/**
- * @param wanted a path in Vault, or `from-vault.NAME`
- * @param layout of the namespaces' folders, for apps that don't show theirs
- */
-export function findUsers(cluster: Cluster, wanted: string, layout: string | undefined): Found {
+/** @param wanted a path in Vault, or `from-vault.NAME` */
+export function findUsers(cluster: Cluster, wanted: string, sources: FolderSources): Found {
   const gaps = new Map<string, Found['unresolved'][number]>();
   const unresolved = ({ owner }: Reader, why: string): never[] => {
     gaps.set(JSON.stringify([owner, why]), { ...owner, why });
     return [];
   };
-  const layoutOf = layoutsOf(cluster.apps, layout);
+  const homeOf = homesOf(cluster.apps, sources);
   const isName = wanted.startsWith(FROM_VAULT_PREFIX) && !wanted.includes('/');
   const asPath = isName ? wanted.replace(FROM_VAULT_PREFIX, './') : wanted;
   const match = (app: Reader, { request, problem, secretName, ...how }: Read): Match[] => {
     if (request === undefined) return unresolved(app, problem ?? 'a template computes a path');
     const { path } = request;
     const target = isRelative(asPath)
-      ? namespaceFolder(layoutOf(app), app.owner.namespace) + asPath.slice(1)
+      ? folderAt(homeOf(app), app.owner.namespace) + asPath.slice(1)
       : asPath;
     if ([path, target].some((one) => one.startsWith(UNKNOWN_FOLDER)))
       return unresolved(app, NO_FOLDER);
@@ -76,7 +71,7 @@ export function findUsers(cluster: Cluster, wanted: string, layout: string | und
       },
     ];
   };
-  const all = findReads({ cluster, layoutOf, unresolved });
+  const all = findReads({ cluster, homeOf, unresolved });
   const matches = all.flatMap(([app, reads]) => reads.flatMap((read) => match(app, read)));
   const pathsOfSecret = all
     .flatMap(([, reads]) => reads.filter(({ secretName }) => secretName === wanted))
@@ -87,22 +82,6 @@ export function findUsers(cluster: Cluster, wanted: string, layout: string | und
     unresolved: [...gaps.values()].sort(byOwner),
     pathsOfSecret: [...new Set(pathsOfSecret)].sort(),
   };
-}
-
-/** Without a layout of its own or from the caller, an app takes the one on which its namespace, or else all pods, agree. */
-function layoutsOf(apps: readonly App[], given: string | undefined): (app: Reader) => string {
-  const shownBy = ({ pod }: Reader) =>
-    parseLayout(settingOf(ourContainer(pod), 'VAULT_KV_FOLDER') ?? referencesOf(pod)?.folder ?? '');
-  const agreedBy = (some: readonly App[]) => {
-    const layouts = new Set(
-      some.flatMap((app) => shownBy(app) ?? []).map((one) => namespaceFolder(one, '{namespace}')),
-    );
-    return layouts.size === 1 ? [...layouts][0] : undefined;
-  };
-  const namespaces = Map.groupBy(apps, ({ owner }) => owner.namespace);
-  const near = new Map([...namespaces].map(([name, some]) => [name, agreedBy(some)]));
-  const everywhere = agreedBy(apps) ?? UNKNOWN_FOLDER;
-  return (app) => shownBy(app) ?? given ?? near.get(app.owner.namespace) ?? everywhere;
 }
 
 /** Only Vault knows where a mount ends, so each path counts with and without its first `data/` or `metadata/`. */

@@ -158,7 +158,7 @@ test("uses: a pod's variables that double each other don't end the search", () =
     configMaps: new Map(),
   } as const;
   assert.deepEqual(
-    planApp(app, [], 'secret/apps').files.map(({ path }) => path),
+    planApp(app, [], { layout: 'secret/apps' }).files.map(({ path }) => path),
     ['a'],
   );
 });

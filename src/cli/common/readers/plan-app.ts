@@ -14,10 +14,12 @@ import {
 import { ExpansionLimit } from '../../../shared/base/expansion-limit.ts';
 import { type Environment, parseBoolean } from '../../../shared/base/user-text.ts';
 import { allContainers } from '../../../shared/kube/containers.ts';
+import type { Group } from '../../../shared/wire/access.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
 import type { Container, Pod, VolumeMount } from '../../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import { groupRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { ourContainer } from '../model/our-container.ts';
 import { planPod } from '../model/pod-model.ts';
 import { annotationsOf } from '../model/workloads.ts';
@@ -28,6 +30,15 @@ export const UNKNOWN_VALUE = 'UNKNOWN-VALUE';
 export const AGENT = 'vault.hashicorp.com/';
 const ANNOTATIONS_PATH = '/uses/annotations';
 const TEMPLATES_PATH = '/uses/templates';
+
+/** Where an app has its folder: in the layout of all namespaces' folders, or with its group. */
+export type Home =
+  | { readonly layout: string; readonly group?: undefined }
+  | { readonly layout?: undefined; readonly group: Pick<Group, 'name' | 'folder'> };
+
+export function folderAt({ layout, group }: Home, namespace: string): string {
+  return group ? group.folder : namespaceFolder(layout, namespace);
+}
 
 /** A place where a pod names a Secret, which may be real or from Vault. */
 export interface NamedSecret {
@@ -78,14 +89,21 @@ export function asksAgent(pod: Pod): boolean {
 }
 
 /** The plan has a volume for each of `named`, with its index as the name. The volume of a real Secret is empty. */
-export function planApp(app: App, named: readonly NamedSecret[], layout: string): SecretPlan {
-  const own: Environment = { ...environmentOf(app), VAULT_KV_FOLDER: layout };
+export function planApp(app: App, named: readonly NamedSecret[], home: Home): SecretPlan {
+  const folder = folderAt(home, app.owner.namespace);
+  const written = environmentOf(app);
+  const role = home.group ? groupRole(home.group.name) : written['VAULT_APPROLE'];
+  const own: Environment = {
+    ...written,
+    VAULT_APPROLE: role,
+    VAULT_KV_FOLDER: ownerOfRole(role ?? '').kind === 'group' ? folder : home.layout,
+  };
   const mounts = mountsOf(app.pod);
   const isDeclared = !own['ANNOTATIONS_PATH'] && (own['VAULT_SECRETS'] || own['TEMPLATES_PATH']);
   if (isDeclared) return planPod(app, { environment: own, mounts });
 
   const references = {
-    folder: namespaceFolder(layout, app.owner.namespace),
+    folder,
     volumes: named.map(({ secret, keys }, index) => ({
       name: String(index),
       defaultMode: 0o444,

@@ -12,7 +12,6 @@ import { parseBoolean } from '../../../shared/base/user-text.ts';
 import { allContainers } from '../../../shared/kube/containers.ts';
 import { ANNOTATION, annotationsAskingFor } from '../../../shared/wire/annotations.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
-import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { type Entry, LIST_KEY } from '../../../writer/list.ts';
 import { inOwnNamespace } from '../../../writer/restored-entry.ts';
 import { parseSources } from '../../../writer/sources.ts';
@@ -23,6 +22,8 @@ import type { App, Cluster } from './cluster.ts';
 import {
   AGENT,
   asksAgent,
+  folderAt,
+  type Home,
   hasSubPath,
   type NamedSecret,
   planApp,
@@ -50,7 +51,7 @@ export type Reader = Pick<App, 'owner' | 'pod' | 'isTemplate'>;
 
 interface ReadsDeps {
   readonly cluster: Cluster;
-  readonly layoutOf: (app: App) => string;
+  readonly homeOf: (app: App) => Home;
   readonly unresolved: (app: App, why: string) => void;
 }
 
@@ -105,14 +106,14 @@ function recordedOn({ namespace, name, paths, hasWriterElsewhere }: RealSecret):
 }
 
 /** Returns undefined if the app is not a writer. */
-function writtenBy(app: App, { layoutOf, unresolved }: ReadsDeps): Written[] | undefined {
+function writtenBy(app: App, { homeOf, unresolved }: ReadsDeps): Written[] | undefined {
   const { namespace } = app.owner;
   const name = annotationsOf(app.pod)[ANNOTATION.templates] ?? '';
   const list = app.configMaps.get(name)?.data?.[LIST_KEY];
   if (list === undefined) return undefined;
   try {
     return JSON.parse(list).flatMap((entry: Entry, _: number, all: Entry[]): Written[] => {
-      const sources = parseSources(entry, namespaceFolder(layoutOf(app), namespace));
+      const sources = parseSources(entry, folderAt(homeOf(app), namespace));
       if (sources instanceof Error) {
         unresolved(app, `the entry ${entry.key ?? entry.name} has an error: ${sources.message}`);
         return [];
@@ -133,13 +134,13 @@ function writtenBy(app: App, { layoutOf, unresolved }: ReadsDeps): Written[] | u
 function readsOf(
   app: App,
   realSecrets: ReadonlyMap<string, readonly Written[]>,
-  { layoutOf, unresolved }: ReadsDeps,
+  { homeOf, unresolved }: ReadsDeps,
 ): Read[] {
   const { pod, owner } = app;
   const references = referencesOf(pod);
   if (references) restoreReferences(pod, references);
   const named = secretsNamedBy(pod);
-  const { files, problems } = planApp(app, named, layoutOf(app));
+  const { files, problems } = planApp(app, named, homeOf(app));
   for (const { variable, problem } of problems) unresolved(app, `${variable} ${problem}`);
   const direct = files.flatMap((file) => {
     const as = formOf(file, pod, named);

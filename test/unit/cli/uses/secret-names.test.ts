@@ -28,7 +28,7 @@ function search(wanted: string, layout: string | undefined) {
     app('real', {}, 'api'),
   ];
   const secrets = [{ namespace: 'shop', name: 'api', paths: ['kv/api'], hasWriterElsewhere: true }];
-  return findUsers({ apps, secrets, secretsError: undefined, forbidden: [] }, wanted, layout);
+  return findUsers({ apps, secrets, secretsError: undefined, forbidden: [] }, wanted, { layout });
 }
 
 test('from-vault.NAME stands for that one secret, and for what a pod defines under the name', () => {
