@@ -1,8 +1,9 @@
 /** The main cases of `cleanup`. The special and the slow ones are in long/claims. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
+import { roleIdLogin } from '../../src/cli/common/access/roles.ts';
 import { TRIAL_ROLE } from '../../src/shared/wire/role-name.ts';
-import { type Answer, contentsOf } from '../support/cleanup.ts';
+import { type Answer, contentsOf, logIn } from '../support/cleanup.ts';
 import { cleanupRig, POLICY, type RunOptions, refusing } from '../support/cleanup-rig.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startOpenBao } from '../support/real/openbao.ts';
@@ -12,6 +13,7 @@ const vault = await shared(startOpenBao());
 const proxy = await shared(faultyProxy(vault.addr));
 const grants = [{ namespaces: ['future'], read: ['secret/shared/mail'], write: [] }];
 const {
+  issuer,
   token: ownToken,
   write,
   startPod,
@@ -125,4 +127,40 @@ test('once that namespace has come and gone, the advice starts with the access f
     await cleanup('future --yes --include-custom-roles'),
     /Removed 1 role.*access file.*: future\..*#create-the-role-again.*exit 0$/s,
   );
+});
+
+/** What `apply` creates for a group or a service account, and both logins of one of its pods. */
+async function startPodAs(role: string, namespace: string, userClaim = '/kubernetes.io/namespace') {
+  const login = { ...roleIdLogin('prod'), user_claim: userClaim };
+  await write(`auth/prod-accounts/role/${role}`, login);
+  await write('auth/prod-accounts/login', { role, jwt: issuer.token({ namespace }) });
+  await logIn(vault, role);
+  await write(`auth/prod-pods/role/${role}`, { token_policies: `prod-grants.${role}` });
+}
+
+test("a service account's role goes with its namespace, as a custom role", async () => {
+  const before = await contentsOf(vault);
+  await startPodAs('sa_pay_ledger.v2', 'pay');
+  assert.match(await cleanup('--yes'), /sa_pay_ledger\.v2 \(set up for a grant.*: pay\..*exit 1$/s);
+  assert.match(await cleanup('--yes --include-custom-roles'), /Removed 1 role, 1 token.*exit 0$/s);
+  assert.deepEqual(await contentsOf(vault), before);
+});
+
+test("a group, and a living namespace's service account, lose their tokens only after their roles", async () => {
+  await startPodAs('group_previews', 'pr-7', '/iss');
+  await startPodAs('sa_busy_ledger', 'busy');
+  for (const args of ['', 'pr-7', 'previews'])
+    assert.match(await changesNothing(`${args} --yes --include-custom-roles`), /exit 0$/);
+
+  for (const role of ['group_previews', 'sa_busy_ledger'])
+    await vault.request('DELETE', `auth/prod-pods/role/${role}`);
+  assert.match(await changesNothing('pr-7 --yes'), /exit 0$/);
+  assert.match(
+    await cleanup('--yes'),
+    /Removed 0 roles, 2 tokens and 2 entities of 2 deleted roles\.\nexit 0$/,
+  );
+  const { roles, tokens, entities } = await contentsOf(vault);
+  assert.deepEqual([roles, tokens], [['busy', 'idle'], kept.tokens]);
+  // All groups share one entity, which stays.
+  assert.equal(entities.length, kept.entities.length + 1);
 });

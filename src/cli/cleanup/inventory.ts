@@ -3,13 +3,15 @@
 import { NAMESPACE_ROLE_LIMITS } from '../../controller/delivery/namespace-roles.ts';
 import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
-import { TRIAL_ROLE } from '../../shared/wire/role-name.ts';
+import { isAssignedRole, ownerOfRole, TRIAL_ROLE } from '../../shared/wire/role-name.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
 import type { Installation } from './installation.ts';
 
 export interface Owned {
   /** The role that it belongs to, such as `shop` or `shop.ledger`. That role may have been deleted. */
   readonly role: string;
+  /** Set if it is a leftover only because `apply` has deleted its role, which was a group's or a service account's. */
+  readonly isOrphan?: boolean;
 }
 
 export interface Role extends Owned {
@@ -68,11 +70,27 @@ export class Inventory {
     };
   }
 
+  /** The controllers never create the role of a group or a service account, so no pod can renew these tokens. */
+  async orphans(isWanted: IsWanted): Promise<Pick<Contents, 'tokens' | 'aliases'>> {
+    const isCandidate = (role: string) => isAssignedRole(role) && isWanted(role);
+    const tokens = await this.tokens(isCandidate);
+    const aliases = await this.aliases(isCandidate);
+    if (tokens.length + aliases.length === 0) return { tokens, aliases };
+    // The roles are listed last, so that the first token of a new role isn't taken for a leftover.
+    const existing = new Set(await this.roleNames());
+    const orphaned = <T extends Owned>(all: readonly T[]) =>
+      all.filter(({ role }) => !existing.has(role)).map((one) => ({ ...one, isOrphan: true }));
+    return { tokens: orphaned(tokens), aliases: orphaned(aliases) };
+  }
+
+  async roleNames(): Promise<string[]> {
+    return (await this.#vault.list(`auth/${this.#installation.pods}/role`)).keys;
+  }
+
   async #roles(isWanted: IsWanted): Promise<StoredRole[]> {
     const { pods, ownFolder, grantsPrefix } = this.#installation;
     const path = `auth/${pods}/role`;
-    const { keys } = await this.#vault.list(path);
-    const names = keys.filter((role) => role !== TRIAL_ROLE && isWanted(role));
+    const names = (await this.roleNames()).filter((role) => role !== TRIAL_ROLE && isWanted(role));
     const roles: StoredRole[] = [];
     await this.#vault.forEach('reading roles', names, async (role) => {
       const settings = await this.#vault.read(`${path}/${role}`);
@@ -148,8 +166,11 @@ export class Inventory {
       'metadata' in info ? info : await this.#vault.read(`identity/entity-alias/id/${id}`);
     const metadata = fields(alias?.['metadata']);
     if (mount === podsAccessor) return text(metadata['role_name']);
-    // The mount's other roles are other logins, such as the controllers' or one for preview namespaces.
-    return metadata['role'] === 'role-id' ? text(info['name']) : undefined;
+    // The alias names the role of its latest login. A service account shares its namespace's alias, and the mount's other
+    // roles are other logins, such as the controllers' or a group's.
+    const [role = '', name] = [text(metadata['role']), text(info['name'])];
+    const isOfServiceAccount = isAssignedRole(role) && ownerOfRole(role).namespace === name;
+    return role === 'role-id' || isOfServiceAccount ? name : undefined;
   }
 }
 
@@ -177,7 +198,7 @@ function whyCustom(
   { token_policies: policies, ...settings }: Fields,
   ownFolder: string,
 ): string | undefined {
-  if (role.includes('.')) return 'a role for one app';
+  if (ownerOfRole(role).kind === 'app') return 'a role for one app';
   if (String(policies) !== ownFolder) return 'has its own token_policies';
   const changed = Object.entries(settings).find(([name, value]) =>
     name in USUAL_SETTINGS ? value !== USUAL_SETTINGS[name] : !isEmpty(value),

@@ -26,7 +26,9 @@ interface Outcome {
 /** Removes the confirmed roles, and everything that belongs to them by now. */
 export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Outcome> {
   const { vault, kube, installation, inventory, findUsage } = cleanup;
-  const names = new Set(Object.values(confirmed).flatMap((all) => all.map(({ role }) => role)));
+  const all = Object.values(confirmed).flat();
+  const names = new Set(all.filter(({ isOrphan }) => !isOrphan).map(({ role }) => role));
+  const deletedRoles = new Set(all.filter(({ isOrphan }) => isOrphan).map(({ role }) => role));
   // The question may have waited for a long time.
   await vault.catchUp();
   const inUse = new Set((await findUsage()).inUse);
@@ -48,8 +50,12 @@ export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Ou
     aliases: await inventory.aliases(isWanted),
   };
   for (const name of (await findUsage()).inUse) inUse.add(name);
-  const tokens = found.tokens.filter(({ role }) => isWanted(role));
-  const aliases = found.aliases.filter(({ role }) => isWanted(role));
+  const orphans =
+    deletedRoles.size > 0
+      ? await inventory.orphans((role) => deletedRoles.has(role))
+      : { tokens: [], aliases: [] };
+  const tokens = [...found.tokens.filter(({ role }) => isWanted(role)), ...orphans.tokens];
+  const aliases = [...found.aliases.filter(({ role }) => isWanted(role)), ...orphans.aliases];
   await vault.forEach('revoking tokens', tokens, ({ accessor }) =>
     vault.write('auth/token/revoke-accessor', { accessor }).catch(ignoreMissingToken),
   );

@@ -1,27 +1,40 @@
 /** Puts into words what `cleanup` has found or removed. */
 import { sanitize } from '../../shared/base/sanitize.ts';
-import { namespaceOfRole } from '../../shared/wire/role-name.ts';
+import { isAssignedRole, namespaceOfRole } from '../../shared/wire/role-name.ts';
 import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import type { Owned, Role } from './inventory.ts';
 import type { ExpiredLease } from './leases.ts';
 
 export type Leftovers = Readonly<Record<'roles' | 'tokens' | 'aliases', readonly Owned[]>>;
 
+/** An orphan is listed under its role, because it has no namespace, or one that is in use. */
+function rowOf({ role, isOrphan }: Owned): string {
+  return isOrphan ? role : namespaceOfRole(role);
+}
+
 export function namespacesOf(leftovers: Leftovers): string[] {
-  const all = Object.values(leftovers).flat();
-  return [...new Set(all.map(({ role }) => namespaceOfRole(role)))].sort();
+  return [...new Set(Object.values(leftovers).flat().map(rowOf))].sort();
+}
+
+export function counted({ length }: readonly unknown[], one: string, many = `${one}s`): string {
+  return `${length} ${length === 1 ? one : many}`;
 }
 
 export function summary(leftovers: Leftovers): string {
   const { roles, tokens, aliases } = leftovers;
-  const counted = ({ length }: readonly unknown[], one: string, many = `${one}s`) =>
-    `${length} ${length === 1 ? one : many}`;
-  return `${counted(roles, 'role')}, ${counted(tokens, 'token')} and ${counted(aliases, 'entity', 'entities')} of ${counted(namespacesOf(leftovers), 'namespace')}`;
+  const names = namespacesOf(leftovers);
+  const deletedRoles = names.filter(isAssignedRole);
+  const namespaces = names.filter((name) => !isAssignedRole(name));
+  const owners = [
+    ...(namespaces.length > 0 || names.length === 0 ? [counted(namespaces, 'namespace')] : []),
+    ...(deletedRoles.length > 0 ? [counted(deletedRoles, 'deleted role')] : []),
+  ];
+  return `${counted(roles, 'role')}, ${counted(tokens, 'token')} and ${counted(aliases, 'entity', 'entities')} of ${owners.join(' and ')}`;
 }
 
 export function table(leftovers: Leftovers): string {
   const columns = [leftovers.roles, leftovers.tokens, leftovers.aliases].map((all) =>
-    Map.groupBy(all, ({ role }) => namespaceOfRole(role)),
+    Map.groupBy(all, rowOf),
   );
   const names = namespacesOf(leftovers);
   const width = names.reduce((most, { length }) => Math.max(most, length), 'NAMESPACE'.length);

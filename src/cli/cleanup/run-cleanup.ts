@@ -162,13 +162,17 @@ async function findLeftovers(
   const used = new Set(namespacesOf({ ...all, roles: [] }));
   const expected = withGrant(all, all.roles).filter((name) => !used.has(name) && !named.has(name));
   const roles = all.roles.filter(({ role }) => !expected.includes(namespaceOfRole(role)));
-  return { found: { ...all, roles }, expected, unfinished };
+  const orphans = await inventory.orphans((role) => named.size === 0 && !isWanted(role));
+  const tokens = [...all.tokens, ...orphans.tokens];
+  const aliases = [...all.aliases, ...orphans.aliases];
+  return { found: { roles, tokens, aliases }, expected, unfinished };
 }
 
-/** Returns those of some roles that were set up for a grant. Such a role has the name of its namespace. */
+/** Returns the namespaces of those of some roles that were set up for a grant. */
 function withGrant({ roles }: Contents, some: readonly Owned[]): string[] {
   const names = new Set(some.map(({ role }) => role));
-  return roles.flatMap(({ role, hasGrant }) => (hasGrant && names.has(role) ? role : [])).sort();
+  const granted = roles.filter(({ role, hasGrant }) => hasGrant && names.has(role));
+  return namespacesOf({ roles: granted, tokens: [], aliases: [] });
 }
 
 /** Vault also reports success for a deletion that has found nothing, and a login can finish during the removal. */
@@ -178,7 +182,9 @@ async function requireGone(
   kept: readonly Role[],
 ): Promise<void> {
   await vault.catchUp();
-  const all = await inventory.contents((role) => namespaces.has(namespaceOfRole(role)));
+  const isSelected = (role: string) =>
+    namespaces.has(namespaceOfRole(role)) || namespaces.has(role);
+  const all = await inventory.contents(isSelected);
   const left = without(all, kept);
   if (namespacesOf(left).length > 0)
     throw new Error(`Vault still has ${summary(left)}:\n\n${table(left)}\n`);
