@@ -10,6 +10,11 @@ import { tokenIssuer } from './vault/service-accounts.ts';
 
 const PAGE = readFileSync(new URL('../../docs/reference/setup.md', import.meta.url), 'utf8');
 export const POLICY = blocksIn(sectionOf(PAGE, 'The policy for cleanup'), 'hcl').join('');
+/** What `--all` requires in addition. */
+export const POLICY_FOR_ALL = blocksIn(
+  sectionOf(PAGE, 'The policy for removing a namespace'),
+  'hcl',
+).join('');
 
 export type Cluster = Awaited<ReturnType<typeof clusterFor>>;
 

@@ -8,7 +8,7 @@
 /**
  * Joins the parts into one pattern, which has the flags of all of them:
  *
- *     quoting('src/cli/cleanup/run-cleanup.ts', 'have pods', /.*: busy\./s)
+ *     quoting('src/cli/cleanup/cluster.ts', 'have pods', /.*: busy\./s)
  *
  * All arguments must be literals, because the unit test reads them without running the long test.
  * @param _source the file or files that have the message, from the project's root. Only the unit test reads them.

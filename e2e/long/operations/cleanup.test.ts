@@ -92,7 +92,7 @@ async function comeAndGo(admin: Reader, vault: OpenBao, postgres: Postgres) {
   const operator = await withDocumentedPolicy(admin);
   await assert.rejects(
     operator.typed('kubernetes-vault cleanup shop --yes'),
-    quoting('src/cli/cleanup/run-cleanup.ts', 'have pods'),
+    quoting('src/cli/cleanup/cluster.ts', 'have pods'),
   );
   const cleanUp = () => operator.types(guide('how-to/access', 'Clean up after deleted namespaces'));
   assert.match(await cleanUp(), removalOf({ roles: 20, tokens: 5, entities: 40, namespaces: 20 }));

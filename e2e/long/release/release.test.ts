@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import { version } from '../../../src/shared/base/version.ts';
-import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
+import { blocksIn, commandsIn, commandsOfSteps } from '../../../test/support/docs/markdown.ts';
 import {
   FORMER_VERSION,
   formerCheckout,
@@ -265,17 +265,12 @@ describe('a user without a clone', {
 
   test('removes a team, whose name then has no role, policy or secret', async () => {
     const cluster = await clusterName();
-    const [variables = ''] = blocksIn(passage(guide('how-to/access', 'Remove a namespace')), 'sh');
-    const step = (heading: string) =>
-      type(
-        variables.replace('prod', cluster) + commandsIn(passage(guide('how-to/access', heading))),
-      );
+    const [, cleanup = ''] = commandsOfSteps(passage(guide('how-to/access', 'Remove a namespace')));
     await type(`helm uninstall secrets ${SHOP}`);
-    await step('3. Delete the namespace, its roles and its tokens');
+    await deleteNamespaces('shop');
     await type(`sed -i '/- shop$/d' access.yaml`);
     assert.match(await follow('how-to/access', 'Apply a change'), /\D0 failed/);
-    await step('4. Remove its grants');
-    await assert.rejects(step('5. Destroy its secrets'), /No value found at \S+\s*$/);
+    await type(`${cleanup.trim()} --yes`);
     const left = await type(`vault policy list; vault list auth/${cluster}-pods/role
       ! vault kv list secret/apps`);
     assert.match(left, /billing/);

@@ -1,7 +1,7 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import type { ApplyCommand } from '../../cli/apply/run-apply.ts';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
-import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
+import type { CleanupCommand } from '../../cli/cleanup/command.ts';
 import { type ControllerChoice, USUAL_SELECTOR } from '../../cli/common/controllers/finder.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';

@@ -38,3 +38,14 @@ export async function namespacesWithPods(client: KubeClient, only?: string): Pro
   const pods = collectionAt(client, path, ({ metadata }: KubeObject) => metadata?.namespace);
   return new Set(await listAll(pods, { fieldSelector: NOT_ENDED }));
 }
+
+export function refuseNamespacesInUse(
+  namespaces: readonly string[],
+  inUse: ReadonlySet<string>,
+): void {
+  const rejected = [...new Set(namespaces).intersection(inUse)];
+  if (rejected.length === 0) return;
+  throw new Error(
+    `these namespaces have pods, which would lose their access to Vault: ${rejected.join(', ')}. Delete the namespaces or stop their pods first. A pod that is stuck in deletion counts too: find it with kubectl get pods -n NAMESPACE`,
+  );
+}

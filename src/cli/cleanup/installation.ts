@@ -1,15 +1,34 @@
 /** Finds the auth mounts that `setup` has created for a cluster, and checks that the caller may clean them up. */
-import { fields, text } from '../../shared/base/json.ts';
+import { type Fields, fields, text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
-import { clusterMark } from '../common/access/marks.ts';
+import { clusterMark, SETUP_MARK } from '../common/access/marks.ts';
 import { namesInVault } from '../common/access/plan.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
-import { missingPermissions } from '../common/caller/permissions.ts';
+import { missingPermissions, type Permission } from '../common/caller/permissions.ts';
 
 export interface Installation extends ReturnType<typeof namesInVault> {
   readonly name: string;
   readonly accountsAccessor: string;
   readonly podsAccessor: string;
+}
+
+/**
+ * @param mounts the data of sys/auth
+ * @param mark how the mounts' descriptions begin. By default, the result covers all clusters.
+ */
+export function installationsIn(mounts: Fields, mark = SETUP_MARK): Installation[] {
+  const markedAccessor = (mount: string) => {
+    const { description, accessor } = fields(mounts[`${mount}/`]);
+    return text(description)?.startsWith(mark) ? text(accessor) : undefined;
+  };
+  return Object.keys(mounts).flatMap((path): Installation[] => {
+    const name = path.replace(/-pods\/$/, '');
+    const names = namesInVault(name);
+    const [accountsAccessor, podsAccessor] = [names.accounts, names.pods].map(markedAccessor);
+    return accountsAccessor && podsAccessor
+      ? [{ ...names, name, accountsAccessor, podsAccessor }]
+      : [];
+  });
 }
 
 /**
@@ -22,17 +41,9 @@ export async function findInstallation(
   wanted: string | undefined,
 ): Promise<Installation> {
   const mounts = (await vault.read('sys/auth')) ?? {};
-  const ownAccessor = (mount: string) => {
-    const { description, accessor } = fields(mounts[`${mount}/`]);
-    return text(description)?.startsWith(clusterMark({ id })) ? text(accessor) : undefined;
-  };
-  const found = Object.keys(mounts).flatMap((path): Installation[] => {
-    const name = path.replace(/-pods\/$/, '');
-    const names = namesInVault(name);
-    const [accountsAccessor, podsAccessor] = [names.accounts, names.pods].map(ownAccessor);
-    if (!accountsAccessor || !podsAccessor || name !== (wanted ?? name)) return [];
-    return [{ ...names, name, accountsAccessor, podsAccessor }];
-  });
+  const found = installationsIn(mounts, clusterMark({ id })).filter(
+    ({ name }) => name === (wanted ?? name),
+  );
   if (found[0] === undefined) {
     const what = wanted === undefined ? 'any auth mounts' : `the auth mounts of ${wanted}`;
     throw new Error(
@@ -65,10 +76,17 @@ export async function requirePermissions(
     'auth/token/revoke-accessor': isDryRun ? [] : ['update'],
     'identity/entity/batch-delete': isDryRun ? [] : ['update'],
   };
-  const missing = await missingPermissions(
+  await requireAll(
     vault,
     Object.entries(required).map(([path, all]) => [path, ...all]),
   );
+}
+
+export async function requireAll(
+  vault: AdminSession,
+  required: readonly Permission[],
+): Promise<void> {
+  const missing = await missingPermissions(vault, required);
   if (missing.length > 0)
     throw new Error(`your Vault token is missing these permissions:\n${missing.join('\n')}`);
 }

@@ -7,6 +7,7 @@ import { namespacesWithPods, type Usage } from './cluster.ts';
 import type { Installation } from './installation.ts';
 import { type Alias, type Inventory, ignoreMissingToken } from './inventory.ts';
 import type { Leftovers } from './report.ts';
+import type { Stored } from './stored.ts';
 
 export interface Cleanup {
   readonly vault: AdminSession;
@@ -64,6 +65,17 @@ export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Ou
 
   const skipped = new Set([...names].map(namespaceOfRole)).intersection(inUse);
   return { removed: { roles, tokens, aliases }, skipped: [...skipped].sort() };
+}
+
+/** A role's users are dropped first, or a failure would leave them without a role by which the next run finds them. */
+export async function removeItems(
+  vault: AdminSession,
+  items: readonly Pick<Stored, 'path' | 'revocation'>[],
+): Promise<void> {
+  await vault.forEach('removing', items, async ({ path, revocation }) => {
+    if (revocation) await vault.write(revocation, { sync: true });
+    await vault.delete(path);
+  });
 }
 
 /** As in the uninstall, an entity that also has another login only loses its alias. */

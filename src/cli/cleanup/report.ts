@@ -47,6 +47,9 @@ export function table(leftovers: Leftovers): string {
   ].join('\n');
 }
 
+export const REVOCATION_NOTE =
+  'Revoking a token also revokes its leases, which drops its database users.';
+
 const MAX_LEASES_SHOWN = 20;
 
 /** The latest come first, because a run's own leases are among them. */

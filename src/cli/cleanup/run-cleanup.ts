@@ -10,7 +10,9 @@ import { AdminSession } from '../common/caller/admin-session.ts';
 import { logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
 import { Questions } from '../common/caller/questions.ts';
 import { TwoServersError } from '../common/caller/server.ts';
-import { namespacesWithPods, type Usage, usageOf } from './cluster.ts';
+import { namespacesWithPods, refuseNamespacesInUse, type Usage, usageOf } from './cluster.ts';
+import type { CleanupCommand, Run, Terminal } from './command.ts';
+import { removeTeam } from './departure.ts';
 import { findInstallation, requirePermissions } from './installation.ts';
 import { type Contents, Inventory, type Owned, type Role } from './inventory.ts';
 import { unrevokedLeases } from './leases.ts';
@@ -21,6 +23,7 @@ import {
   type Leftovers,
   leaseWarning,
   namespacesOf,
+  REVOCATION_NOTE,
   removedGrantsAdvice,
   summary,
   table,
@@ -28,28 +31,13 @@ import {
   unusedGrantsNote,
 } from './report.ts';
 
-export interface CleanupCommand {
-  /** Empty for all namespaces that no longer exist. */
-  readonly namespaces: readonly string[];
-  readonly cluster?: string;
-  readonly dryRun?: boolean;
-  readonly yes?: boolean;
-  readonly includeCustomRoles?: boolean;
-}
-
-interface CleanupDeps extends VaultDeps {
+interface CleanupDeps extends VaultDeps, Terminal {
   readonly connect: () => KubeClient;
-  readonly stdin: NodeJS.ReadableStream;
-  readonly print: (text: string) => void;
-  readonly complain: (text: string) => void;
 }
-
-const WARNING =
-  'Revoking a token also revokes its leases, which drops its database users. No secret is deleted.';
 
 /** Returns the exit code. */
 export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Promise<number> {
-  const { print, complain } = deps;
+  const { stdin, print, complain } = deps;
   const say = (line: string) => complain(`kubernetes-vault: ${line}\n`);
   let afterFailure = 'Nothing was changed.';
   let addressVariable = '';
@@ -58,51 +46,23 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
     addressVariable = caller.server.nameOf('ADDR');
     await using vault = new AdminSession(caller, say);
     const cleanup = await prepare(command, vault, deps.connect());
-    const { found, expected, unfinished } = await findLeftovers(command, cleanup);
-    if (unfinished.length > 0) say(unfinishedDeletionAdvice(unfinished));
-    const printExpected = () => expected.length > 0 && print(`${unusedGrantsNote(expected)}\n`);
-    const checkLeases = async () => {
+    let startedAt: number | undefined;
+    const beginRemoval = () => {
+      afterFailure =
+        'The removal is incomplete. Correct the cause, and run the same command again.';
+      startedAt = caller.clock.now();
+    };
+    const leavesLeases = async () => {
       afterFailure =
         'The leases were not checked. Correct the cause, and run the same command again.';
       const leases = await unrevokedLeases(vault, caller.clock);
       if (leases.length > 0) say(leaseWarning(leases, caller.server.program));
-      return leases;
+      // Older leases cause only a warning, or another team's broken database would fail every run.
+      return leases.some(({ expiredBy }) => startedAt !== undefined && expiredBy >= startedAt);
     };
-    const deleted = unfinished.length > 0 ? 'other deleted namespaces' : 'deleted namespaces';
-    // The names show a typo, which would otherwise look like success.
-    const scope = `${command.namespaces.join(', ') || deleted} in the cluster ${cleanup.installation.name}`;
-    if (namespacesOf(found).length === 0) {
-      print(`Vault has no roles, tokens or entities for ${scope}.\n`);
-      printExpected();
-      // An earlier run may have left some.
-      if (command.dryRun) return 0;
-      await checkLeases();
-      return unfinished.length > 0 ? 1 : 0;
-    }
-    const custom = await cleanup.inventory.customRoles(found.roles, found.aliases);
-    print(`Vault has the following for ${scope}:\n\n${table(found)}\n\n`);
-    if (custom.length > 0) print(`${customRoleList(custom)}\n\n`);
-    printExpected();
-    print(`Found ${summary(found)}.\n${WARNING}\n`);
-    if (command.dryRun) return 0;
-
-    const kept = await confirm(command, found, custom, deps);
-    afterFailure = 'The removal is incomplete. Correct the cause, and run the same command again.';
-    const startedAt = caller.clock.now();
-    const { removed, skipped } = await remove(cleanup, without(found, kept));
-    const selected = new Set([...command.namespaces, ...namespacesOf(found)]);
-    await requireGone(cleanup, selected.difference(new Set(skipped)), kept);
-    print(`Removed ${summary(removed)}.\n`);
-    const removedGrants = withGrant(found, removed.roles);
-    if (removedGrants.length > 0) say(removedGrantsAdvice(removedGrants));
-    if (kept.length > 0) say(keptRolesAdvice(kept, withGrant(found, kept)));
-    if (skipped.length > 0)
-      say(
-        `these namespaces came into use during the run, so their old tokens remain valid: ${skipped.join(', ')}. To remove them, stop their pods, and pass their names to this command`,
-      );
-    // Older leases cause only a warning, or another team's broken database would fail every run.
-    const leavesLeases = (await checkLeases()).some(({ expiredBy }) => expiredBy >= startedAt);
-    return leavesLeases || [kept, skipped, unfinished].some(({ length }) => length > 0) ? 1 : 0;
+    const run = { cleanup, stdin, print, complain, say, beginRemoval, leavesLeases };
+    const isComplete = await (command.all ? removeTeam : removeLeftovers)(command, run);
+    return isComplete ? 0 : 1;
   } catch (error) {
     const remedy =
       isVaultError(error) && error.reason === 'lagging'
@@ -111,6 +71,47 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
     say(`${messageOf(error)}${remedy}\n${afterFailure}`);
     return error instanceof TwoServersError ? 2 : 1;
   }
+}
+
+/** Returns whether all roles, tokens and entities are gone, or listed in a dry run. */
+async function removeLeftovers(command: CleanupCommand, run: Run): Promise<boolean> {
+  const { cleanup, print, say } = run;
+  const { found, expected, unfinished } = await findLeftovers(command, cleanup);
+  if (unfinished.length > 0) say(unfinishedDeletionAdvice(unfinished));
+  const printExpected = () => expected.length > 0 && print(`${unusedGrantsNote(expected)}\n`);
+  const deleted = unfinished.length > 0 ? 'other deleted namespaces' : 'deleted namespaces';
+  // The names show a typo, which would otherwise look like success.
+  const scope = `${command.namespaces.join(', ') || deleted} in the cluster ${cleanup.installation.name}`;
+  if (namespacesOf(found).length === 0) {
+    print(`Vault has no roles, tokens or entities for ${scope}.\n`);
+    printExpected();
+    if (command.dryRun) return true;
+    // An earlier run may have left some.
+    await run.leavesLeases();
+    return unfinished.length === 0;
+  }
+  const custom = await cleanup.inventory.customRoles(found.roles, found.aliases);
+  print(`Vault has the following for ${scope}:\n\n${table(found)}\n\n`);
+  if (custom.length > 0) print(`${customRoleList(custom)}\n\n`);
+  printExpected();
+  print(`Found ${summary(found)}.\n${REVOCATION_NOTE} No secret is deleted.\n`);
+  if (command.dryRun) return true;
+
+  const kept = await confirm(command, found, custom, run);
+  run.beginRemoval();
+  const { removed, skipped } = await remove(cleanup, without(found, kept));
+  const selected = new Set([...command.namespaces, ...namespacesOf(found)]);
+  await requireGone(cleanup, selected.difference(new Set(skipped)), kept);
+  print(`Removed ${summary(removed)}.\n`);
+  const removedGrants = withGrant(found, removed.roles);
+  if (removedGrants.length > 0) say(removedGrantsAdvice(removedGrants));
+  if (kept.length > 0) say(keptRolesAdvice(kept, withGrant(found, kept)));
+  if (skipped.length > 0)
+    say(
+      `these namespaces came into use during the run, so their old tokens remain valid: ${skipped.join(', ')}. To remove them, stop their pods, and pass their names to this command`,
+    );
+  const leavesLeases = await run.leavesLeases();
+  return !leavesLeases && [kept, skipped, unfinished].every(({ length }) => length === 0);
 }
 
 async function prepare(
@@ -137,12 +138,7 @@ async function findLeftovers(
 ): Promise<{ found: Contents; expected: string[]; unfinished: string[] }> {
   const named = new Set(namespaces);
   const { inUse, lingering } = await findUsage();
-  const rejected = [...named.intersection(inUse)];
-  if (rejected.length > 0) {
-    throw new Error(
-      `these namespaces have pods, which would lose their access to Vault: ${rejected.join(', ')}. Delete the namespaces or stop their pods first. A pod that is stuck in deletion counts too: find it with kubectl get pods -n NAMESPACE`,
-    );
-  }
+  refuseNamespacesInUse(namespaces, inUse);
   const isWanted = (role: string) => {
     const name = namespaceOfRole(role);
     return named.size > 0
@@ -195,7 +191,7 @@ async function confirm(
   { yes, includeCustomRoles }: CleanupCommand,
   found: Leftovers,
   custom: readonly Role[],
-  { stdin, complain }: CleanupDeps,
+  { stdin, complain }: Terminal,
 ): Promise<readonly Role[]> {
   if (yes) return includeCustomRoles ? [] : custom;
   using questions = new Questions(stdin, complain);

@@ -33,6 +33,11 @@ export function commandsIn(page: string): string {
   return blocksIn(page, 'sh').join('');
 }
 
+/** The shell blocks inside the items of a numbered list. */
+export function commandsOfSteps(page: string): string[] {
+  return blocksIn(page.replace(/^ {3}/gm, ''), 'sh');
+}
+
 /** The blocks of YAML and SQL whose first line is a comment with a file's name, by that name. */
 export function filesIn(page: string): Map<string, string> {
   const files = new Map<string, string>();

@@ -52,7 +52,7 @@ test('20 deleted namespaces are listed, and removed only after a confirmation', 
   assert.equal(listed.match(/^pr-\d+ +1 +1 +2$/gm)?.length, 20, listed);
   assert.match(
     listed,
-    quoting('src/cli/cleanup/run-cleanup.ts', 'drops its database users', /.*\nexit 0$/),
+    quoting('src/cli/cleanup/report.ts', 'drops its database users', /.*\nexit 0$/),
   );
   for (const input of ['', 'n\n', 'yesterday\n'])
     assert.match(
@@ -180,7 +180,7 @@ test('nothing is removed for a namespace with pods, a pattern, or the wrong clus
   await startPod('shop');
   assert.match(
     await changesNothing('shop busy --yes'),
-    quoting('src/cli/cleanup/run-cleanup.ts', 'have pods', /.*: busy\..*exit 1$/s),
+    quoting('src/cli/cleanup/cluster.ts', 'have pods', /.*: busy\..*exit 1$/s),
   );
   for (const name of ["'sh*'", "''", 'shop.ledger'])
     assert.match(await changesNothing(`${name} --yes`), /exit 2$/);
