@@ -4,7 +4,6 @@ import { isGrantable, type MissingGrant } from '../../../shared/wire/grant.ts';
 import type { Mistake } from '../../../shared/wire/mistakes.ts';
 import { ownerOfRole } from '../../../shared/wire/role-name.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
-import type { ServiceAccountLogin } from '../../settings/login-settings.ts';
 import { type Engine, endpointOf, pathsToRead, suggestPath } from './engine.ts';
 import {
   looksLikeAction,
@@ -45,7 +44,10 @@ export function explainDenial(
 type Holder = Omit<MissingGrant, 'read' | 'write'>;
 
 /** Returns undefined for a role for one app, which has no grants. */
-function holderOf(role: string, login: ServiceAccountLogin): Holder | undefined {
+function holderOf(
+  role: string,
+  login: NonNullable<LoginInfo['serviceAccountLogin']>,
+): Holder | undefined {
   const owner = ownerOfRole(role);
   switch (owner.kind) {
     case 'app':
