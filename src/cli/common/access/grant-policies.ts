@@ -124,7 +124,7 @@ export function grantedPaths(grants: readonly Grant[], namespace: string): Grant
  * a rule inside a writable folder repeats "update".
  * @param beside the entries in the role's other policies
  */
-function withCapabilities(own: readonly Paths[], beside: readonly Paths[]): GrantedPath[] {
+export function withCapabilities(own: readonly Paths[], beside: readonly Paths[]): GrantedPath[] {
   const [ours, theirs] = [allPaths(own), allPaths(beside)];
   const isIn = (folders: readonly string[]) => (path: string) =>
     folders.some((one) => prefixCovers(one, path));

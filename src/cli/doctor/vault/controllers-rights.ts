@@ -6,6 +6,7 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { allows, readCapabilities } from '../../../shared/vault/token.ts';
+import { allPaths } from '../../../shared/wire/access.ts';
 import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { repairRoleCreation, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
@@ -18,7 +19,7 @@ import { type Engines, policyPathsOf } from './engines.ts';
 import { findWrongCapabilities, type OwnPolicies, type OwnRule } from './own-policies.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
 import { type TrialDeps, tryParameters, tryRole } from './trial.ts';
-import { grantsPrefix, type NamespaceRoleSettings } from './vault-settings.ts';
+import { grantsPrefix, type NamespaceRoleSettings, namesOf } from './vault-settings.ts';
 
 /** `path` is written as in a policy: `+` is one segment, and a final `*` any rest. */
 type Right = readonly [path: string, capability: string, what: string];
@@ -109,7 +110,8 @@ function limitsOn(rules: readonly Rule[], path: string) {
 }
 
 function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[] {
-  const { mount, loginMount, policy, folder, grants } = roles;
+  const { mount, loginMount, policy, folder, grants, groups } = roles;
+  const granted = allPaths([...grants, ...groups]);
   const folders = hasPlaceholder(folder) ? ownFolderPaths(folder, '+') : [`${folder}/*`];
   const reading = (paths: readonly string[]) =>
     paths
@@ -117,7 +119,7 @@ function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[
       .map((path): Right => [path, 'read', 'read secrets']);
   const role = `auth/${mount}/role/+`;
   return [
-    ...reading(folders),
+    ...reading([...folders, ...groups.map((group) => `${group.folder}/*`)]),
     [`${role}/role-id`, 'read', 'learn a role_id'],
     // The alias of an AppRole's entity is named by the role_id.
     ['identity/entity/id/+', 'read', 'learn a role_id'],
@@ -127,10 +129,11 @@ function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[
     [`${role}/policies`, 'update', 'change a role'],
     [`sys/policies/acl/${policy}`, 'update', "change the pods' policy"],
     [`sys/policies/acl/${grantsPrefix(roles)}*`, 'update', 'change the grants'],
+    [`sys/policies/acl/${namesOf(roles).roleIdPrefix}*`, 'update', "change the pods' login"],
     [`auth/${loginMount}/config`, 'update', "change the pods' login"],
     [`auth/${loginMount}/role/+`, 'update', "change the pods' login"],
-    ...reading(grants.flatMap(({ read }) => read)),
-    ...grants.flatMap(({ write }) => write).map((path): Right => [path, 'update', 'use a grant']),
+    ...reading(granted.read),
+    ...granted.write.map((path): Right => [path, 'update', 'use a grant']),
   ];
 }
 

@@ -1,88 +1,89 @@
-/** Whether each namespace has in Vault what `namespaceRoles.grants` gives it, and no more. */
+/** Whether each role has in Vault what the access file gives it, and no more. */
 
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { elements } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
-import {
-  isVaultError,
-  type VaultError,
-  vaultFailure,
-} from '../../../shared/vault/client/vault-error.ts';
+import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
 import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
-import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
+import { grantsOf, isForEveryNamespace, type Paths } from '../../../shared/wire/access.ts';
+import { isAssignedRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { assignedRoles } from '../../common/access/assigned-roles.ts';
 import {
   grantedNamespaces,
-  grantedPaths,
   ownFolderPaths,
+  withCapabilities,
 } from '../../common/access/grant-policies.ts';
-import {
-  type Access,
-  type Client,
-  example,
-  indexByPath,
-  permits,
-  rulesFor,
-} from '../../common/access/policy-matching.ts';
+import { type Access, type Client, rulesFor } from '../../common/access/policy-matching.ts';
 import { mapInPool } from '../../common/caller/pool.ts';
 import { about, type Finding } from '../finding.ts';
 import {
-  describeEngine,
-  type Engines,
-  engineOf,
-  policyPathsOf,
-  whyNoEngineServes,
-} from './engines.ts';
+  type AssignedDeps,
+  type ExpectedRole,
+  examineAssignedRole,
+  expectedCopies,
+  expectedRoles,
+} from './assigned-roles.ts';
+import { asRules, deniedPaths, permittedBy } from './coverage.ts';
+import { describeEngine, type Engines, engineOf, whyNoEngineServes } from './engines.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
+import type { RolesToExamine } from './role-shapes.ts';
 import { describeDeadRules, describeRule } from './shared-policies.ts';
 import {
   firstOf,
   grantsPrefix,
   type NamespaceRoleSettings,
+  type PolicyReader,
+  policyReader,
   ROLES_AT_ONCE,
-  readPolicy,
 } from './vault-settings.ts';
 
-export interface GrantsDeps {
-  readonly vault: VaultClient;
-  readonly roles: NamespaceRoleSettings;
-  readonly engines: Engines;
-  /** The template for a role's name, with the accessor that the mount has today. */
-  readonly placeholder: string;
-}
+export type GrantsDeps = Omit<AssignedDeps, 'policyNamed'>;
 
 /**
  * Has findings for the roles that have or should have grants.
  * @param policiesByRole the roles that have been read already
- * @param only the one role to look at
  */
 export async function examineGrants(
-  deps: GrantsDeps,
+  given: GrantsDeps,
   policiesByRole: ReadonlyMap<string, readonly string[]>,
-  only: string | undefined,
+  { only, inUse = new Set() }: RolesToExamine,
 ): Promise<Finding[]> {
-  const { vault, roles } = deps;
+  const { vault, roles } = given;
+  const deps = { ...given, policyNamed: policyReader(vault) };
   const holders = [...policiesByRole]
     .filter(([, policies]) => policies.some((name) => name.startsWith(grantsPrefix(roles))))
     .map(([role]) => role);
-  const names = [...new Set([...grantedNamespaces(roles), ...holders])];
-  const policyNamed = policyReader(vault);
-  const wanted = names.filter((name) => only === undefined || name === only);
+  const ofPods = [...inUse, only ?? ''].filter(isAssignedRole);
+  const inFile = new Set([
+    ...grantedNamespaces(roles),
+    ...assignedRoles(roles).map(({ role }) => role),
+  ]);
+  const names = new Set([...inFile, ...holders, ...ofPods]);
+  const expected = expectedRoles(deps, [...names]);
+  const wanted = [...names].filter((name) => only === undefined || name === only);
   const unchecked = new Set<string>();
   const examine = async (role: string) => {
     try {
-      const policies =
+      const found =
         policiesByRole.get(role) ??
         (await readRoleSetting(vault, roles.mount, role, 'token_policies'));
-      return await examineRole(deps, role, policies, policyNamed);
+      if (found === undefined) return [missingRole(roles, role, inFile.has(role))];
+      const assigned = expected.get(role);
+      const policies = elements(found).map(String);
+      if (!assigned && ownerOfRole(role).kind === 'group') return [formerGroup(roles, role)];
+      return [
+        ...(await examineRole(deps, role, policies, assigned)),
+        ...(assigned ? await examineAssignedRole(deps, assigned, policies) : []),
+      ];
     } catch (error) {
       if (error instanceof GaveUpError) {
         unchecked.add(role);
         return [];
       }
       const reason = `cannot read the role or its policies: ${vaultFailure(error).detail}`;
-      return [about('namespace-roles.grants', sanitize(role)).skipped(reason)];
+      return [aboutGrants(role).skipped(reason)];
     }
   };
   const findings = await mapInPool(wanted, examine, ROLES_AT_ONCE);
@@ -94,42 +95,68 @@ export async function examineGrants(
   ];
 }
 
-type PolicyReader = (name: string) => Promise<readonly Access[] | VaultError>;
-
-/** Reads each policy once, because all roles have the policy for their own folder. */
-function policyReader(vault: VaultClient): PolicyReader {
-  const known = new Map<string, ReturnType<PolicyReader>>();
-  return async (name) => {
-    const reading = known.getOrInsertComputed(name, () => readPolicy(vault, name));
-    const rules = await reading;
-    if (isVaultError(rules) && rules.retryable) known.delete(name);
-    return rules;
-  };
+function aboutGrants(role: string) {
+  return about('namespace-roles.grants', sanitize(role));
 }
 
-/**
- * @param policies undefined if there is no such role
- * @throws VaultError
- */
-async function examineRole(
-  deps: GrantsDeps,
-  role: string,
-  policies: unknown,
-  policyNamed: PolicyReader,
-): Promise<Finding[]> {
-  const { roles, engines, placeholder } = deps;
-  const it = about('namespace-roles.grants', sanitize(role));
-  if (policies === undefined) {
-    const reason = 'Vault has no such role, and the controllers can create it only without grants';
-    return [it.failed(reason, setUpAgain(roles))];
+function missingRole(roles: NamespaceRoleSettings, role: string, isInFile: boolean): Finding {
+  // A pod can name any role, so that is no failure of the installation.
+  if (isAssignedRole(role) && !isInFile) {
+    const reason = 'a pod has this role, but neither Vault nor the access file has it';
+    return aboutGrants(role).warning(reason, 're-create the pod, so that it gets its current role');
   }
-  const client = { placeholder, name: role };
+  const reason = 'Vault has no such role, and the controllers can create it only without grants';
+  return aboutGrants(role).failed(reason, setUpAgain(roles));
+}
+
+function formerGroup(roles: NamespaceRoleSettings, role: string): Finding {
+  const reason =
+    'namespaceRoles.groups has no such group, but Vault still has its role and its grants';
+  return aboutGrants(role).warning(reason, setUpAgain(roles, { needsFile: true }));
+}
+
+/** What the access file gives a role. The policy for the folders has the grants of every namespace, and its own check. */
+function entriesOf(
+  { folder, grants, groups }: NamespaceRoleSettings,
+  role: string,
+): { readonly needed: readonly Paths[]; readonly allowed: readonly Paths[] } {
+  const owner = ownerOfRole(role);
+  const shared = grants.filter(isForEveryNamespace);
+  const reading = (read: readonly string[]) => ({ read, write: [] });
+  if (owner.kind === 'group') {
+    const needed = groups
+      .filter(({ name }) => name === owner.name)
+      .flatMap((group) => [group, reading([`${group.folder}/*`])]);
+    return { needed, allowed: [...needed, ...shared] };
+  }
+  const { namespace } = owner;
+  const serviceAccount = owner.kind === 'service-account' ? owner.name : undefined;
+  const own = grantsOf(grants, { namespace, serviceAccount }).filter(
+    (one) => !isForEveryNamespace(one),
+  );
+  const ownFolder = reading(ownFolderPaths(folder, serviceAccount ? namespace : role));
+  const allowed = [...own, ownFolder, ...shared];
+  if (owner.kind === 'service-account') return { needed: [...own, ownFolder], allowed };
+  // A role such as `shop.ledger` gets no grants, but an administrator may attach its namespace's.
+  return { needed: owner.kind === 'app' ? [] : own, allowed };
+}
+
+/** @throws VaultError */
+async function examineRole(
+  deps: AssignedDeps,
+  role: string,
+  policies: readonly string[],
+  assigned: ExpectedRole | undefined,
+): Promise<Finding[]> {
+  const { roles, engines, accessor, policyNamed } = deps;
+  const it = aboutGrants(role);
+  const client = { placeholder: rolePlaceholder(accessor), name: role };
   const prefix = grantsPrefix(roles);
-  const names = elements(policies).map(String);
-  const { all, ofGrants, unread } = await readRules(policyNamed, names, prefix);
-  const missing = missingPaths(deps, role, rulesFor(client, all));
+  const { needed, allowed } = entriesOf(roles, role);
+  const { all, ofGrants, unread } = await readRules(policyNamed, policies, prefix);
+  const missing = deniedPaths(engines, withCapabilities(needed, []), rulesFor(client, all));
   if (missing.length > 0) {
-    const hasPolicy = names.includes(prefix + role);
+    const hasPolicy = policies.includes(prefix + role);
     const cause = hasPolicy ? '' : `the role is missing the policy ${prefix}${role}, so `;
     const reason = `${cause}its pods are denied ${firstOf(missing.map((path) => withEngine(engines, path)))}`;
     const remedy = remedyForMissing(deps, missing, hasPolicy);
@@ -137,10 +164,19 @@ async function examineRole(
     return [unread.length === 0 ? it.failed(reason, remedy) : it.warning(reason + caveat, remedy)];
   }
   const ofDeadRules = checkDeadRules(deps, client, ofGrants);
-  const surplus = surplusRules(deps, client, ofGrants);
+  const isGranted = permittedBy(asRules(engines, withCapabilities(allowed, [])));
+  const isCopy = permittedBy(assigned ? await expectedCopies(deps, assigned) : []);
+  const surplus = rulesFor(client, ofGrants).filter(
+    (rule) =>
+      !rule.capabilities.includes('deny') &&
+      !whyNoEngineServes(engines, rule.path) &&
+      !isGranted(rule) &&
+      !isCopy(rule),
+  );
   if (surplus.length === 0) return [it.ok('it has its grants, and no others'), ...ofDeadRules];
-  const sources = names.filter((name) => name.startsWith(prefix)).map((name) => sanitize(name));
-  const reason = `it has ${firstOf(surplus.map(describeRule))}, which namespaceRoles.grants does not give it`;
+  const sources = policies.filter((name) => name.startsWith(prefix)).map((name) => sanitize(name));
+  const key = ownerOfRole(role).kind === 'group' ? 'groups' : 'grants';
+  const reason = `it has ${firstOf(surplus.map(describeRule))}, which namespaceRoles.${key} does not give it`;
   const remedy = advise`${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(sources)}`;
   return [it.warning(reason, remedy), ...ofDeadRules];
 }
@@ -160,30 +196,15 @@ function checkDeadRules(
 async function readRules(policyNamed: PolicyReader, policies: readonly string[], prefix: string) {
   const [all, ofGrants, unread]: [Access[], Access[], string[]] = [[], [], []];
   for (const name of policies.filter((one) => one !== 'default')) {
-    const rules = await policyNamed(name);
-    if (!isVaultError(rules)) {
-      all.push(...rules);
-      if (name.startsWith(prefix)) ofGrants.push(...rules);
-    } else if (rules.kind === 'denied') unread.push(sanitize(name));
+    const policy = await policyNamed(name);
+    if (!isVaultError(policy)) {
+      all.push(...policy.rules);
+      if (name.startsWith(prefix)) ofGrants.push(...policy.rules);
+    } else if (policy.kind === 'denied') unread.push(sanitize(name));
     // A role keeps the name of its policy after the last grant has been taken away.
-    else if (rules.kind !== 'missing') throw rules;
+    else if (policy.kind !== 'missing') throw policy;
   }
   return { all, ofGrants, unread };
-}
-
-/** Grants are given to the role that is named like the namespace, and not to one such as `shop.ledger`. */
-function missingPaths({ roles, engines }: GrantsDeps, role: string, rules: Access[]): string[] {
-  const isPermitted = permittedBy(rules);
-  const isGiven = ({ path, capabilities }: Access) =>
-    policyPathsOf(engines, path).some((form) => isPermitted({ path: form, capabilities }));
-  return grantedPaths(roles.grants, role)
-    .filter((granted) => !isGiven(granted))
-    .map(({ path }) => path);
-}
-
-function permittedBy(rules: readonly Access[]): (needed: Access) => boolean {
-  const rulesNear = indexByPath(rules, ({ path }) => path);
-  return (needed) => permits(rulesNear(example(needed.path)), needed);
 }
 
 function withEngine(engines: Engines, path: string): string {
@@ -206,24 +227,4 @@ function remedyForMissing(
       : `. The access file needs engines: {${[...new Set(versions)].join(', ')}}`;
   // A token keeps the policies that its role had at the login.
   return advise`${setUpAgain(roles)}${hasPolicy ? '' : ", and restart the namespace's pods"}${settings}`;
-}
-
-function surplusRules(
-  { roles, engines }: GrantsDeps,
-  client: Client,
-  rules: readonly Access[],
-): Access[] {
-  const expected = [
-    ...grantedPaths(roles.grants, namespaceOfRole(client.name)),
-    ...ownFolderPaths(roles.folder, client.name).map((path) => ({ path, capabilities: ['read'] })),
-  ].flatMap(({ path, capabilities }) =>
-    policyPathsOf(engines, path).map((form) => ({ path: form, capabilities })),
-  );
-  const isExpected = permittedBy(expected);
-  return rulesFor(client, rules).filter(
-    (rule) =>
-      !rule.capabilities.includes('deny') &&
-      !whyNoEngineServes(engines, rule.path) &&
-      !isExpected(rule),
-  );
 }

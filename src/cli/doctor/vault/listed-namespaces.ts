@@ -4,7 +4,8 @@ import { advise } from '../../../shared/base/advice.ts';
 import { type Fields, fields, isPresent } from '../../../shared/base/json.ts';
 import { compileGlob } from '../../../shared/base/pattern.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
+import { groupOf } from '../../../shared/wire/access.ts';
+import { ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { ANY_NAME } from '../../common/access/policy-matching.ts';
 import { NAMESPACE_CLAIM } from '../../common/access/roles.ts';
@@ -59,7 +60,12 @@ export function checkRolesAreListed(
   names: readonly string[],
   roles: NamespaceRoleSettings,
 ): Finding[] {
-  const unlisted = names.filter((role) => !isListed(roles, namespaceOfRole(role)));
+  const isServed = (namespace: string) =>
+    isListed(roles, namespace) || groupOf(roles.groups, namespace);
+  const unlisted = names.filter((role) => {
+    const { namespace } = ownerOfRole(role);
+    return namespace !== undefined && !isServed(namespace);
+  });
   if (unlisted.length === 0) return [];
   return [
     it.warning(

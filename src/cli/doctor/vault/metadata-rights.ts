@@ -1,8 +1,10 @@
 /** Whether the controllers may see the versions and the leases of the secrets that rollouts follow. */
+
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { allows, type Capabilities, readCapabilities } from '../../../shared/vault/token.ts';
+import { allPaths } from '../../../shared/wire/access.ts';
 import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { ownFolderPaths } from '../../common/access/grant-policies.ts';
@@ -37,7 +39,8 @@ export async function examineMetadataRights(
   if (!rollouts.enabled) return [];
   const followed = [
     ...listedGlobs(roles).flatMap((glob) => ownFolderPaths(roles.folder, exampleNamespace(glob))),
-    ...roles.grants.flatMap(({ read }) => read),
+    ...roles.groups.map(({ folder }) => `${folder}/*`),
+    ...allPaths([...roles.grants, ...roles.groups]).read,
   ];
   const paths = [...new Set(followed.flatMap((path) => metadataPathOf(engines, path) ?? []))];
   if (paths.length === 0)
@@ -66,12 +69,11 @@ export async function examineLeaseRights(
 ): Promise<Finding[]> {
   const { roles, engines } = deps;
   const leases = about('rollouts.leases');
-  const paths = [...new Set(roles.grants.flatMap(({ read, write }) => [...read, ...write]))].filter(
-    (path) => {
-      const engine = engineOf(engines, path);
-      return engine !== undefined && engine.kvVersion === undefined;
-    },
-  );
+  const { read, write } = allPaths([...roles.grants, ...roles.groups]);
+  const paths = [...new Set([...read, ...write])].filter((path) => {
+    const engine = engineOf(engines, path);
+    return engine !== undefined && engine.kvVersion === undefined;
+  });
   if (!rollouts.enabled || paths.length === 0) return [];
   const found = await findDenied(deps, {
     items: paths,

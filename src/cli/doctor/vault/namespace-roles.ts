@@ -33,7 +33,7 @@ import {
   withSetupCommand,
 } from './vault-settings.ts';
 
-type Deps = Omit<GrantsDeps, 'placeholder'>;
+type Deps = Omit<GrantsDeps, 'accessor'>;
 
 const all = about('namespace-roles');
 const ofMetadata = about('rollouts.metadata');
@@ -77,8 +77,8 @@ async function examineEach(
   const { finding: ofShapes, policiesByRole } = await examineRoleShapes(vault, roles, which);
   const [ofLogin, ofRoles, ...ofRollouts] = await Promise.all([
     examineLoginMount(deps, kube),
-    examineRoleMount(deps, rollouts.leaseMounts, (placeholder) =>
-      examineGrants({ ...deps, placeholder }, policiesByRole, which.only),
+    examineRoleMount(deps, rollouts.leaseMounts, (accessor) =>
+      examineGrants({ ...deps, accessor }, policiesByRole, which),
     ),
     examineMetadataRights({ ...deps, ownPolicies }, rollouts).catch(skipIfGivenUp(ofMetadata)),
     examineLeaseRights({ ...deps, ownPolicies }, rollouts).catch(
@@ -227,7 +227,7 @@ function examineLoginRole(deps: Deps, accessor: string) {
 function examineRoleMount(
   deps: Deps,
   databaseMounts: readonly string[],
-  examineItsGrants: (placeholder: string) => Promise<Finding[]>,
+  examineItsGrants: (accessor: string) => Promise<Finding[]>,
 ): Promise<Finding[]> {
   const { roles } = deps;
   const name = `auth/${roles.mount}`;
@@ -245,7 +245,7 @@ function examineRoleMount(
       ...(await examinePolicy(deps, { name: roles.policy, placeholder, purpose }, (...found) =>
         checkFolderPolicy(...found, databaseMounts),
       )),
-      ...(await examineItsGrants(placeholder)),
+      ...(await examineItsGrants(String(accessor))),
     ];
   });
 }

@@ -27,7 +27,7 @@ export async function readOwnPolicies(vault: VaultClient): Promise<OwnPolicies> 
     const found = await readPolicy(vault, name);
     if (isVaultError(found) && isTemporary(found)) throw found;
     if (isVaultError(found)) unread.push(sanitize(name));
-    else for (const rule of found) rules.push({ ...rule, policy: sanitize(name) });
+    else for (const rule of found.rules) rules.push({ ...rule, policy: sanitize(name) });
   }
   return { rules, unread };
 }

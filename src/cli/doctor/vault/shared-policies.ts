@@ -2,8 +2,13 @@
 
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { EVERY_NAMESPACE, isForEveryNamespace } from '../../../shared/wire/access.ts';
 import { restoreDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import { ownFolderPaths } from '../../common/access/grant-policies.ts';
+import {
+  type GrantedPath,
+  ownFolderPaths,
+  withCapabilities,
+} from '../../common/access/grant-policies.ts';
 import { EARLIER_MARK, EARLIER_RULES } from '../../common/access/marks.ts';
 import {
   type Access,
@@ -16,6 +21,7 @@ import {
 } from '../../common/access/policy-matching.ts';
 import { parsePolicy } from '../../common/access/policy-parser.ts';
 import { about, type Finding } from '../finding.ts';
+import { asRules, deniedPaths, permittedBy } from './coverage.ts';
 import {
   describeEngine,
   type Engines,
@@ -85,11 +91,29 @@ export function checkFolderPolicy(
     ...policy,
     rules: policy.rules.filter(({ path }) => !ofDatabases.includes(path)),
   };
+  const forEveryone = withCapabilities(roles.grants.filter(isForEveryNamespace), []);
+  const isForEveryone = permittedBy(asRules(engines, forEveryone));
+  const isOwn = (rule: Access) => isTemplated(rule) || isForEveryone(rule);
   return [
-    ...check(others, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy }),
+    ...check(others, roles, engines, { ownPaths, isOwn, advice, cause, remedy }),
+    ...checkGrantsOfEveryNamespace(policy, roles, engines, forEveryone),
     ...checkEarlierFolders(policy, engines, ownPaths),
     ...databaseMounts.map((mount) => checkDatabaseRoles(policy, roles, engines, mount)),
   ];
+}
+
+function checkGrantsOfEveryNamespace(
+  { name, rules, placeholder }: SharedPolicy,
+  roles: NamespaceRoleSettings,
+  engines: Engines,
+  granted: readonly GrantedPath[],
+): Finding[] {
+  if (granted.length === 0) return [];
+  const it = about('namespace-roles.grants', EVERY_NAMESPACE);
+  const denied = deniedPaths(engines, granted, rulesFor({ placeholder, name: 'NAMESPACE' }, rules));
+  if (denied.length === 0) return [it.ok(`the policy ${name} has the grants of every namespace`)];
+  const reason = `the policy ${name} doesn't allow ${firstOf(denied)}, which every namespace is granted`;
+  return [it.failed(reason, setUpAgain(roles))];
 }
 
 function databasePaths(mount: string, role: string): string[] {
@@ -146,7 +170,7 @@ function checkEarlierFolders(
 interface Expectation {
   /** The paths that a client must be able to read, each in all the forms that it may have in a policy. */
   readonly ownPaths: (name: string) => string[][];
-  /** Whether a rule gives each namespace only something of its own that belongs in this policy. */
+  /** Whether a rule belongs in this policy: it gives each namespace something of its own, or what all are granted. */
   readonly isOwn: (rule: Access) => boolean;
   /** What to do about any other rule. */
   readonly advice: (rule: Access) => Remedy;
@@ -225,7 +249,7 @@ function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engine
   if (grant === undefined) {
     return 'no grant can give this. Move the rule to the policy of a role for one app: docs/how-to/named-approles.md#a-role-for-one-app';
   }
-  return advise`add this to the grants in the access file, with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles, { needsFile: true })}, restart their pods, and remove the rule`;
+  return advise`add this to the grants in the access file, with the namespaces that need it, and service-accounts if only some of their pods do: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles, { needsFile: true })}, restart their pods, and remove the rule`;
 }
 
 /** The part of a grant that gives what the rule gives. A grant can't write to KV, nor have a wildcard but a final `/*`. */

@@ -49,7 +49,7 @@ export function hasFlag({ command = '' }: NamespaceRoleSettings, flag: string): 
 }
 
 /** `setup` names the policies and the mount after the cluster. */
-function namesOf({ mount }: NamespaceRoleSettings) {
+export function namesOf({ mount }: NamespaceRoleSettings) {
   return namesInVault(mount.replace(/-pods$/, ''));
 }
 
@@ -79,8 +79,30 @@ export function readInVault(
   return answer.then((body) => fields(fieldsIn(body)['data']), vaultFailure);
 }
 
-/** The rules of a policy. Returns the error instead of throwing it. */
-export async function readPolicy(vault: VaultClient, name: string): Promise<Rule[] | VaultError> {
+interface StoredPolicy {
+  readonly source: string;
+  readonly rules: readonly Rule[];
+}
+
+/** Returns the error instead of throwing it. */
+export async function readPolicy(
+  vault: VaultClient,
+  name: string,
+): Promise<StoredPolicy | VaultError> {
   const found = await readInVault(vault, `sys/policies/acl/${name}`, FOR_POLICY);
-  return isVaultError(found) ? found : parsePolicy(text(found['policy']) ?? '');
+  if (isVaultError(found)) return found;
+  const source = text(found['policy']) ?? '';
+  return { source, rules: parsePolicy(source) };
+}
+
+export type PolicyReader = (name: string) => ReturnType<typeof readPolicy>;
+
+/** Reads each policy once, because all roles have the policy for their own folder. */
+export function policyReader(vault: VaultClient): PolicyReader {
+  const known = new Map<string, ReturnType<PolicyReader>>();
+  return async (name) => {
+    const policy = await known.getOrInsertComputed(name, () => readPolicy(vault, name));
+    if (isVaultError(policy) && policy.retryable) known.delete(name);
+    return policy;
+  };
 }
