@@ -4,7 +4,9 @@ import { shortened } from '../base/bounded.ts';
 import { elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
-import type { Paths } from './access.ts';
+
+/** As in the access file, so without the `data/` of KV version 2. */
+type Paths = Readonly<Record<'read' | 'write', readonly string[]>>;
 
 export interface MissingGrant extends Paths {
   readonly namespace: string;
