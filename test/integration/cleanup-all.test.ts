@@ -54,12 +54,12 @@ async function writeFor(t: TestContext, path: string, body: object): Promise<voi
 
 async function addRulesFor(t: TestContext, name: string, rules: string): Promise<void> {
   const { policy } = (await vault.request<Answer>('GET', `sys/policies/acl/${name}`)).data;
-  await putPolicy(name, `${policy}\n${rules}`);
+  await putPolicy(name, `${String(policy)}\n${rules}`);
   t.after(() => putPolicy(name, String(policy)));
 }
 
 const { accessor } = (await vault.request<Answer>('GET', 'sys/auth/prod-pods')).data;
-const ROLE = `{{identity.entity.aliases.${accessor}.metadata.role_name}}`;
+const ROLE = `{{identity.entity.aliases.${String(accessor)}.metadata.role_name}}`;
 
 await putPolicy('cleanup', POLICY + POLICY_FOR_ALL);
 await putPolicy(
@@ -158,7 +158,7 @@ test('grants keep the name unsafe until they have left the file', async () => {
   await putDatabaseRole('pay.reports');
   const policy = 'sys/policies/acl/prod-grants.pay';
   const { data } = await vault.request<Answer>('GET', policy);
-  await write(policy, { policy: `${data['policy']}\n${rule('secret/data/added')}` });
+  await write(policy, { policy: `${String(data['policy'])}\n${rule('secret/data/added')}` });
   const granted = ['secret/metadata/apps/pay/api', 'database/roles/pay.reports', policy];
 
   const output = await cleanup(`pay ${DESTROY}`);

@@ -20,7 +20,7 @@ export function addCleanup(program: Command, choose: (options: CleanupCommand) =
     .option(
       '--ignore-readers <policy>',
       'with --all, keep nothing for those who have this Vault policy (repeatable)',
-      (name: string, before: readonly string[] = []) => [...before, name.toLowerCase()],
+      parsePolicyNames,
     )
     .option(
       '--cluster <name>',
@@ -62,4 +62,9 @@ function parseName(text: string): string {
 
 function parseNames(text: string, before: readonly string[] = []): readonly string[] {
   return [...before, parseName(text)];
+}
+
+/** Vault stores a policy's name in lower case. */
+function parsePolicyNames(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, text.toLowerCase()];
 }

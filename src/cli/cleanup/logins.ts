@@ -78,14 +78,14 @@ export async function readEntities(
   const ids = Object.entries(keyInfo)
     .filter(([id, info]) => !ownAliases.has(id) && accessors.has(fields(info)['mount_accessor']))
     .map(([, info]) => String(fields(info)['canonical_id']));
-  const groups = new Map<unknown, Promise<Fields | undefined>>();
-  const readGroup = (id: unknown) => survey.read(`identity/group/id/${id}`);
+  const groups = new Map<string, Promise<Fields | undefined>>();
+  const readGroup = (id: string) => survey.read(`identity/group/id/${id}`);
   const entities: Entity[] = [];
   await survey.vault.forEach("reading entities' policies", [...new Set(ids)], async (id) => {
     const path = `identity/entity/id/${id}`;
     const entity = (await survey.read(path)) ?? {};
     const policies = policiesIn(entity['policies']);
-    for (const group of elements(entity['group_ids']))
+    for (const group of elements(entity['group_ids']).map(String))
       policies.push(
         ...policiesIn((await groups.getOrInsertComputed(group, readGroup))?.['policies']),
       );
