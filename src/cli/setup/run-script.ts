@@ -39,7 +39,7 @@ export async function runScript(command: ScriptCommand, deps: ScriptDeps): Promi
     await using administrator = await connectAsAdministrator(plan.vault, deps);
     const { session, vaultCli } = administrator;
     const thisRun = commandLine(startOf(command.script), deps.args.slice(2));
-    const run = { ...command, thisRun, vaultCli };
+    const run = { ...command, thisRun, vaultCli, isScript: true };
     const progress = (line: string) => complain(printable([`kubernetes-vault: ${line}`]));
     const target = { session, names: namesInVault(plan.cluster.name), directory, progress };
     const verb = run.dryRun ? 'Would' : 'Will';

@@ -12,6 +12,7 @@ import {
 import { type AsGiven, printable, requireConsent } from '../common/configure/refusal.ts';
 import { readValuesFiles } from '../common/configure/values-files.ts';
 import { removalScript, setupScript } from './script.ts';
+import { appliedGrants } from './terraform/new-grants.ts';
 import { setupTerraform } from './terraform/terraform.ts';
 
 export type SetupFlags = SetupCommand & { readonly asGiven?: AsGiven | undefined };
@@ -34,7 +35,7 @@ export async function runSetup(
       throw new SetupError('--as-given needs --output terraform. Otherwise, pass it to the script');
     if (asGiven === true)
       throw new SetupError('write --as-given=vault, --as-given=name or --as-given=folder');
-    const { plan } = await loadPlan(flags, options, deps);
+    const { plan, installation } = await loadPlan(flags, options, deps);
     if (options.remove) {
       deps.print(removalScript(plan));
       return 0;
@@ -45,7 +46,10 @@ export async function runSetup(
     if (isTerraform) {
       requireConsent(installationObjections(plan), { asGiven, thisRun: 'the same command with' });
       const imports = options.import;
-      deps.print(setupTerraform(plan, { imports, isInstalled: isInstalled(plan), asGiven }));
+      const applied = appliedGrants(plan, installation);
+      deps.print(
+        setupTerraform(plan, { imports, isInstalled: isInstalled(plan), asGiven, applied }),
+      );
       deps.complain(
         printable([...sharedNamespaceWarnings(plan, files), ...formerReleaseNotes(plan)]),
       );

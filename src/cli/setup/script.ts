@@ -13,7 +13,7 @@ export function setupScript(plan: SetupPlan): string {
   return script(SCRIPT_COMMANDS.setup, plan, [
     `Prepares Vault for kubernetes-vault in the cluster ${cluster.name}, and writes values.setup.yaml for the chart.`,
     `Afterwards, pods can read ${kv}/${namespaceFolder(folder, 'NAMESPACE')}/ in ${who}.`,
-    'Run it as an administrator of Vault. It is safe to run again. --dry-run shows every change, and --help the other flags.',
+    'Run it as an administrator of Vault. It is safe to run again, and refuses to undo a later change. --dry-run shows every change, and --help the other flags.',
   ]);
 }
 

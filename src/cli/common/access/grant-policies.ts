@@ -10,8 +10,8 @@ import {
 import { prefixCovers } from '../../../shared/wire/grant.ts';
 import { hasPlaceholder, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import type { AssignedRole } from './assigned-roles.ts';
-import { DERIVED_MARKS, FORMER_ACCOUNT_MARK, SHARED_MARKS } from './marks.ts';
-import { namesInVault, type SetupPlan } from './plan.ts';
+import { DERIVED_MARKS, FORMER_ACCOUNT_MARK, groupMark, SHARED_MARKS } from './marks.ts';
+import { accessIn, namesInVault, type SetupPlan } from './plan.ts';
 import type { KnownToVault, PolicyPlan } from './policies.ts';
 
 export function rule(path: string, ...capabilities: string[]): string {
@@ -31,6 +31,7 @@ export function ownFolderPolicy(plan: PolicyPlan, known: KnownToVault): string {
       ? ['# It also uses the database roles whose names begin with its own and a dot.']
       : []),
     ...ofDatabases,
+    ...accessIn(plan).groups.map(groupMark),
   ].join('\n');
 }
 

@@ -1,4 +1,5 @@
 /** How `setup` recognizes its own mounts and policies in Vault. */
+import type { Group } from '../../../shared/wire/access.ts';
 import type { SetupPlan } from './plan.ts';
 
 export const SETUP_MARK = 'kubernetes-vault setup: ';
@@ -14,6 +15,11 @@ export function clusterMark(cluster: Pick<SetupPlan['cluster'], 'id'>): string {
  */
 export function mountMark(plan: SetupPlan): string {
   return `${clusterMark(plan.cluster)}folder ${plan.kv}/${plan.folder}, controllers in ${plan.namespace}`;
+}
+
+/** The layout in a mount's description, with the mount of its engine. */
+export function describedLayout(description = ''): string | undefined {
+  return new RegExp(`^${SETUP_MARK}.*, folder ([^,]+),`).exec(description)?.[1];
 }
 
 /** Follows the mark if Terraform manages the mounts. `apply` and the scripts then leave them alone. */
@@ -57,6 +63,31 @@ export const INHERITED_MARK = "# The role also has these policies of its namespa
 
 /** Begins the comment above the two rules that deny a namespace of the controllers its role_ids. */
 export const NO_ROLE_ID_MARK = "# The controllers' namespace gets none";
+
+/**
+ * Begins a comment in the policy for the folders, one for each group. Other clusters read only that policy, and the next
+ * run learns from it what `./` means now.
+ */
+export const GROUP_MARK = '# Group: ';
+
+type MarkedGroup = Pick<Group, 'name' | 'folder' | 'namespaces'>;
+
+/** @param group with the mount in its folder */
+export function groupMark({ name, folder, namespaces }: MarkedGroup): string {
+  return `${GROUP_MARK}${name} ${folder} ${namespaces.join(' ')}`;
+}
+
+export function groupsMarkedIn(policy = ''): MarkedGroup[] {
+  const marks = policy.matchAll(new RegExp(`^${GROUP_MARK}(\\S+) (\\S+) (.+)`, 'gm'));
+  return [...marks].map(([, name = '', folder = '', namespaces = '']) => ({
+    name,
+    folder,
+    namespaces: namespaces.split(' '),
+  }));
+}
+
+/** Begins the comment in the controllers' policy that tells when the access file of the last change was read. */
+export const TIME_MARK = '# Access file as of: ';
 
 /** Begins the comment in the controllers' policy that has the command with which Vault was set up. */
 export const COMMAND_MARK = '# Set up with: ';

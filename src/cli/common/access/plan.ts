@@ -54,6 +54,8 @@ export interface SetupPlan extends Omit<SetupOptions, Replaced> {
     readonly isUntrusted?: true | undefined;
   };
   readonly invocation?: Invocation;
+  /** When the access file was read, by the API server's clock, as in `2027-01-09T18:00:00.000Z`. */
+  readonly madeAt?: string | undefined;
   readonly installed?: Installed | undefined;
   /** The cluster has no controllers, or only this plan's, and those have never become ready. So no pod depends on their Vault. */
   readonly hasNeverWorked?: boolean | undefined;

@@ -3,11 +3,12 @@
  * Both go by the policies, because a mount's description names only the newest folder.
  */
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { EARLIER_RULE, EARLIER_RULES } from '../access/marks.ts';
+import { describedLayout, EARLIER_RULE, EARLIER_RULES, groupsMarkedIn } from '../access/marks.ts';
 import { FORMS } from '../access/options/names.ts';
 import { namesInVault, type SetupPlan } from '../access/plan.ts';
 import { parsePolicy } from '../access/policy-parser.ts';
-import { kvPath } from './engines.ts';
+import { engineOf, kvPath } from './engines.ts';
+import { SHARED_FOLDER } from './granted.ts';
 import { pathOf, rulesIn } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
 import type { Situation } from './situation.ts';
@@ -23,6 +24,11 @@ function layoutOf(folder: string): Layout {
   return `${namespaceFolder(folder, NAMESPACE_PLACEHOLDER)}/`;
 }
 
+/** Writes the template for a role's name as the placeholder of a layout. */
+export function withPlaceholder(path: string): string {
+  return path.replace(ROLE_TEMPLATE, NAMESPACE_PLACEHOLDER);
+}
+
 function wantedLayout({ kv, folder }: SetupPlan): Layout {
   return layoutOf(`${kv}/${folder}`);
 }
@@ -32,7 +38,7 @@ function opensNewFolder({ plan, names, vault }: Situation): boolean {
   const below = `${namespaceFolder(plan.folder, NAMESPACE_PLACEHOLDER)}/*`;
   return !rulesIn(vault.policies.get(names.ownFolder)?.replace(EARLIER_RULE, ''))
     .filter((rule) => rule.includes('"read"'))
-    .map((rule) => pathOf(rule).replace(ROLE_TEMPLATE, NAMESPACE_PLACEHOLDER))
+    .map((rule) => withPlaceholder(pathOf(rule)))
     .some((path) => path === `${plan.kv}/${below}` || path === `${plan.kv}/data/${below}`);
 }
 
@@ -65,30 +71,67 @@ interface Overlap {
   readonly isTheirEarlier: boolean;
 }
 
-function unsharedClusters({ plan, vault }: Situation): string[] {
+export function unsharedClusters({ plan, vault }: Situation): string[] {
   return otherClusters(vault.mounts, plan).filter((name) => !plan.shareFoldersWith?.includes(name));
 }
 
-function overlaps(situation: Situation, layouts: readonly Layout[]): Overlap[] {
+/** The other clusters' policies for folders that the token may not read. */
+export function unreadPolicies(situation: Situation): string[] {
+  const { policyNames, policies } = situation.vault;
+  return unsharedClusters(situation)
+    .map((cluster) => namesInVault(cluster).ownFolder)
+    .filter((name) => policyNames.has(name) && !policies.has(name));
+}
+
+/** The layouts and the groups' folders of the clusters that this one doesn't share with. */
+function otherFolders(situation: Situation): Omit<Overlap, 'ours'>[] {
   const { mounts, policies } = situation.vault;
   return unsharedClusters(situation).flatMap((cluster) => {
     const { pods, ownFolder } = namesInVault(cluster);
     const policy = policies.get(ownFolder);
     // The description also covers a policy that this token can't read, or that is about to be written.
-    const [, described] =
-      /^kubernetes-vault setup: .*, folder ([^,]+),/.exec(mounts.get(pods)?.description ?? '') ??
-      [];
-    const all =
+    const described = describedLayout(mounts.get(pods)?.description);
+    const layouts =
       policy === undefined && described
         ? [layoutOf(described)]
         : openLayouts(situation, cluster, policy);
+    const ofGroups = groupsMarkedIn(policy).map(({ folder }) => `${folder}/`);
     const earlier = earlierLayouts(situation, cluster, policy);
-    return layouts.flatMap((ours) =>
-      all
-        .filter((theirs) => layoutsOverlap(ours, theirs))
-        .map((theirs) => ({ cluster, ours, theirs, isTheirEarlier: earlier.includes(theirs) })),
-    );
+    return [...layouts, ...ofGroups].map((theirs) => ({
+      cluster,
+      theirs,
+      isTheirEarlier: earlier.includes(theirs),
+    }));
   });
+}
+
+function overlaps(situation: Situation, layouts: readonly Layout[]): Overlap[] {
+  return otherFolders(situation).flatMap((other) =>
+    layouts
+      .filter((ours) => layoutsOverlap(ours, other.theirs))
+      .map((ours) => ({ ...other, ours })),
+  );
+}
+
+/** Returns a function that finds the other clusters' folders that a granted path reaches. */
+export function foldersReachedBy(situation: Situation): (path: string) => Omit<Overlap, 'ours'>[] {
+  // A cluster that has moved away has left its earlier folder to this one.
+  const all = otherFolders(situation).filter(
+    ({ theirs, isTheirEarlier }) =>
+      !(isTheirEarlier && layoutsOverlap(wantedLayout(situation.plan), theirs)),
+  );
+  return (path) => {
+    const { mount } = engineOf(situation.vault.engines, path) ?? {};
+    const isShared = path.startsWith(`${mount}/${SHARED_FOLDER}/`);
+    const isFolder = path.endsWith('/*');
+    const ours = isFolder ? path.slice(0, -1) : `${path}/`;
+    return all
+      .filter(
+        ({ theirs }) => !(isShared && theirs.startsWith(`${mount}/${NAMESPACE_PLACEHOLDER}/`)),
+      )
+      .filter(({ theirs }) => isFolder || ours.split('/').length >= theirs.split('/').length)
+      .filter(({ theirs }) => layoutsOverlap(ours, theirs));
+  };
 }
 
 /** Two layouts overlap if their parts can be equal, one by one, until the shorter layout ends. */
@@ -193,12 +236,9 @@ export async function refuseFolderInUse(
 
 /** @param policy the text that this cluster's policy has after the run */
 export function folderWarnings(situation: Situation, policy: string): string[] {
-  const { plan, vault } = situation;
+  const { plan } = situation;
   const own = plan.cluster.name;
   const earlier = earlierLayouts(situation, own, policy);
-  const unread = unsharedClusters(situation)
-    .map((cluster) => namesInVault(cluster).ownFolder)
-    .filter((name) => vault.policyNames.has(name) && !vault.policies.has(name));
   const remedy = ({ cluster, ours, isTheirEarlier }: Overlap): string[] => {
     if (earlier.includes(ours))
       return ['Otherwise, close the earlier folder, as the last warning says.'];
@@ -209,7 +249,7 @@ export function folderWarnings(situation: Situation, policy: string): string[] {
     ];
   };
   return [
-    ...unread.flatMap((name) => [
+    ...unreadPolicies(situation).flatMap((name) => [
       `Warning: your token cannot read the policy ${name}, so a shared folder may go unnoticed. It needs:`,
       `  path "${policyPath(name)}" { capabilities = ["read"] }`,
     ]),

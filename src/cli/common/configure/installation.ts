@@ -1,5 +1,5 @@
 /** Finds the controllers that the cluster already runs, under any name, and what they are configured with. */
-import { text, time } from '../../../shared/base/json.ts';
+import { type Fields, text, time } from '../../../shared/base/json.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
@@ -10,6 +10,8 @@ import { parseValues, valueAt } from './values-files.ts';
 export interface Installation {
   readonly deployment: Deployment;
   readonly settings: Installed;
+  /** The controllers' whole configuration. */
+  readonly config?: Fields | undefined;
 }
 
 const APP = 'kubernetes-vault';
@@ -105,6 +107,7 @@ async function readSettings(
   const cluster = clusterOfMount(setting('namespaceRoles.loginMount'));
   return {
     deployment,
+    config,
     settings: { namespace, cluster, ...(isKnown && { address, vaultNamespace }) },
   };
 }

@@ -30,6 +30,7 @@ import {
 } from './installation.ts';
 import { findInstalledPolicies } from './installed-policies.ts';
 import { clusterLimits } from './next-steps.ts';
+import { serverTime } from './old-script.ts';
 import { findFormerNamespaces } from './other-installations.ts';
 import { printable, Refusal } from './refusal.ts';
 import { checkPodConnection, findVault } from './vault-connection.ts';
@@ -52,14 +53,15 @@ export async function loadPlan(
   const say = (line: string) => complain(printable([`kubernetes-vault: ${line}`]));
   const vault = findVault(options, findServer(variables), readFile);
   const warn = (line: string) => say(`warning: ${line}`);
-  const { version, found, admissionPolicies, ...cluster } = options.remove
+  const { version, found, admissionPolicies, madeAt, ...cluster } = options.remove
     ? await clusterToRemove(options, deps, say)
-    : await readCluster(deps.connect(), options.namespace, warn);
+    : await readCluster(deps.connect(), options.namespace, clock, warn);
   const installation = found === 'unknown' ? undefined : found;
   const name = clusterName(options, variables, cluster.id);
   const plan: SetupPlan = {
     ...options,
     invocation: invocationOf(flags, options),
+    madeAt,
     cluster: { ...cluster, name, choice: choiceIn(variables) },
     vault,
     installed: installation?.settings,
@@ -87,7 +89,7 @@ export async function loadPlan(
 
 interface ClusterFacts
   extends Omit<SetupPlan['cluster'], 'name'>,
-    Pick<SetupPlan, 'admissionPolicies'> {
+    Pick<SetupPlan, 'admissionPolicies' | 'madeAt'> {
   readonly version: string;
   readonly found: Installation | 'unknown' | undefined;
 }
@@ -131,6 +133,7 @@ async function clusterToRemove(
 async function readCluster(
   client: KubeClient,
   namespace: string,
+  clock: Clock,
   warn: (line: string) => void,
 ): Promise<ClusterFacts> {
   const version = await readVersion(client);
@@ -139,7 +142,14 @@ async function readCluster(
       `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.rollouts}: use named AppRoles and inject, as in ${OLDER_CLUSTERS_GUIDE}#before-kubernetes-133`,
     );
   }
-  const request = { name: "read the cluster's issuer", path: '/.well-known/openid-configuration' };
+  let madeAt: string | undefined;
+  const request = {
+    name: "read the cluster's issuer",
+    path: '/.well-known/openid-configuration',
+    onAccepted(date?: string) {
+      madeAt = serverTime(date, clock.wallClock());
+    },
+  };
   const [id, { issuer }, keys] = await Promise.all([
     readClusterId(client),
     client.json<{ issuer?: string }>(request).catch(explainNoKeys),
@@ -150,7 +160,7 @@ async function readCluster(
   }
   const policyApi = await findPolicyApi(client);
   const installations = await readInstallations(client, namespace, policyApi, warn);
-  return { id, issuer, keys, version, policyApi, ...installations };
+  return { id, issuer, keys, version, policyApi, madeAt, ...installations };
 }
 
 /** What the user may not read counts as missing, with a warning. */

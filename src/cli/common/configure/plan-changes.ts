@@ -16,6 +16,8 @@ import {
   mountObjections,
   mountsToRetune,
 } from './mounts.ts';
+import { refuseNewGrants } from './new-grants.ts';
+import { changesVault, oldScriptObjections, recordedTime } from './old-script.ts';
 import { omissionObjections } from './omissions.ts';
 import {
   formerReleaseNotes,
@@ -84,7 +86,14 @@ export async function planChanges(
   refuseUnlistedRoles(situation);
   refuseHiddenValues(situation);
   const keys = planKeys(situation);
-  let planned = stepsFor(situation, keys);
+  // A new time alone is no reason to change Vault.
+  const madeAt = recordedTime(situation);
+  let planned = stepsFor({ ...situation, plan: { ...plan, madeAt } }, keys);
+  if (changesVault(planned.steps)) {
+    if (run.isScript) requireConsent(oldScriptObjections(situation), run);
+    refuseNewGrants(situation);
+    if (given.madeAt !== undefined) planned = stepsFor(situation, keys);
+  }
 
   const tuned = mountsToRetune(situation).map(
     (one) => [`sys/auth/${one}/tune`, 'update', 'sudo'] as const,

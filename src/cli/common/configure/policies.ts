@@ -8,6 +8,7 @@ import { type Change, difference, linesOf } from './change.ts';
 import { hasVersions } from './engines.ts';
 import { carriedOver } from './inheritance.ts';
 import { refuseTakenName } from './mounts.ts';
+import { withTime } from './old-script.ts';
 import { refuseLostRules, rulesLeftBehind } from './own-rules.ts';
 import { hasMarker, pathOf, rulesAboveMarker, rulesIn, textBelowMarker } from './policy-text.ts';
 import { Refusal, Stop } from './refusal.ts';
@@ -66,6 +67,7 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
     ...known,
     carriedOver: (assigned) => carriedOver(situation, assigned, folderPolicy),
   });
+  generated[names.controllers] = withTime(situation, generated[names.controllers]);
   const changes: Change[] = [];
   for (const name of formerGrants(situation)) {
     const stored = vault.policies.get(name);

@@ -19,6 +19,8 @@ export interface Run extends RunFlags {
   readonly thisRun: string;
   /** How the user's shell calls the same Vault, such as `vault`. */
   readonly vaultCli: string;
+  /** The plan was made when the script was printed, and may be outdated. */
+  readonly isScript?: boolean;
   /** The run tries a new connection from a pod, which knows better than this machine. */
   readonly triesConnection?: boolean;
   /** A script has no access to the cluster. */

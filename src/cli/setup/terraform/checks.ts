@@ -29,7 +29,7 @@ interface Condition {
 /** The data of what `checkPath` has read, as code. */
 export const DATA = 'jsondecode(self.data_json)';
 
-function check(
+export function check(
   type: string,
   name: string,
   settings: Record<string, unknown>,

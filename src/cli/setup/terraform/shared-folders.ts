@@ -12,8 +12,8 @@ import { authMounts, type Check, checkPath, dataOf, isNewFolder } from './checks
 import { policyName, terraformName } from './names.ts';
 import { block, Expression, quoted } from './syntax.ts';
 
-const CLUSTER_OF_MOUNT = 'trimsuffix(mount, "-pods/")';
-const ANY = quoted(NAMESPACE_PLACEHOLDER);
+export const CLUSTER_OF_MOUNT = 'trimsuffix(mount, "-pods/")';
+export const ANY = quoted(NAMESPACE_PLACEHOLDER);
 
 export function noNewOverlap(plan: SetupPlan): Check {
   const found = `local.${terraformName(plan, 'overlaps')}`;
@@ -78,7 +78,7 @@ export function sharedFolders(plan: SetupPlan, dataPrefix: string): string[] {
   ];
 }
 
-function policyOf(cluster: string): string {
+export function policyOf(cluster: string): string {
   return `sys/policies/acl/${namesInVault(cluster).ownFolder}`;
 }
 
@@ -108,7 +108,7 @@ function dataRead(name: string): string {
 }
 
 /** Code that tells whether `mount` and `auth` belong to a cluster that should not share our folders. */
-function isOtherCluster({ cluster, shareFoldersWith = [] }: SetupPlan): string {
+export function isOtherCluster({ cluster, shareFoldersWith = [] }: SetupPlan): string {
   const exempt = [cluster.name, ...shareFoldersWith].map((one) =>
     quoted(`${namesInVault(one).pods}/`),
   );

@@ -14,6 +14,7 @@ import { deployAdvice } from '../../common/configure/next-steps.ts';
 import { type Installation, keepsListOfNamespaces, newFolderLocal, vaultChecks } from './checks.ts';
 import { terraformImports } from './imports.ts';
 import { loginRoleAddress, mountAddress, policyName, roleName, terraformName } from './names.ts';
+import { type Applied, newGrantChecks } from './new-grants.ts';
 import { noNewOverlap, sharedFolders } from './shared-folders.ts';
 import { block, call, Expression, heredoc, interpolated, withRemedy } from './syntax.ts';
 import { usedFolderChecks } from './used-folder.ts';
@@ -21,12 +22,14 @@ import { usedFolderChecks } from './used-folder.ts';
 export interface TerraformOptions extends Installation {
   /** Takes over what apply has created. Such a file fails on a Vault that apply has not set up. */
   readonly imports?: boolean | undefined;
+  readonly applied?: Applied | undefined;
 }
 
 export function setupTerraform(plan: SetupPlan, options: TerraformOptions = {}): string {
   const checks = [
     ...vaultChecks(plan, options),
     noNewOverlap(plan),
+    ...newGrantChecks(plan, options.applied ?? []),
     ...usedFolderChecks(plan, hasVersions(plan) ? `${plan.kv}/metadata` : plan.kv),
   ];
   const parts = [

@@ -41,8 +41,8 @@ export interface KubeRequest {
   /** Time limit for the TCP and TLS handshakes, if not the usual 10 s. */
   readonly connectMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Called after a 2xx status. A watch may have no events for minutes after it. */
-  readonly onAccepted?: () => void;
+  /** Called after a 2xx status, with the header `Date`. A watch may have no events for minutes after it. */
+  readonly onAccepted?: (date?: string) => void;
 }
 
 /** Sends requests to the API server over a pool of keep-alive connections. */
@@ -182,7 +182,7 @@ class Connections {
       if (Number(answer.statusCode) >= 300) throw await refusal(request, access, answer);
       heard();
       leaveIfUnread = leaveNode;
-      request.onAccepted?.();
+      request.onAccepted?.(answer.headers.date);
       for await (const chunk of readInSlices<Buffer>(clock, answer)) {
         heard();
         yield chunk;

@@ -1,0 +1,110 @@
+/**
+ * Refuses new access that is wider than a file's author is likely to mean. Whatever Vault already allows passes, so that
+ * an installation can always be upgraded, and a grant always be removed.
+ */
+import { EVERY_NAMESPACE } from '../../../shared/wire/access.ts';
+import { accessIn, namesInVault } from '../access/plan.ts';
+import { parsePolicy } from '../access/policy-parser.ts';
+import { kvPath } from './engines.ts';
+import { foldersReachedBy, unreadPolicies, unsharedClusters, withPlaceholder } from './folders.ts';
+import {
+  databaseMountOf,
+  describeGranted,
+  type Granted,
+  grantedBy,
+  needsOtherPolicies,
+  newAmong,
+  WHOLE_ENGINE_ADVICE,
+} from './granted.ts';
+import { listed, Refusal } from './refusal.ts';
+import type { Situation } from './situation.ts';
+import { policyPath } from './vault-state.ts';
+
+export function refuseNewGrants(situation: Situation): void {
+  const { plan } = situation;
+  const wanted = grantedBy({ ...accessIn(plan), databaseRoles: plan.databaseRoles });
+  const added = newAmong(wanted, grantedInVault(situation));
+  const lines = [...wholeEngines(situation, added), ...otherClusters(situation, added)];
+  if (lines.length > 0) throw new Refusal(...lines);
+  refuseUnreadClusters(situation, added);
+}
+
+function grantedInVault(situation: Situation): Granted[] {
+  const { names, vault } = situation;
+  return [...vault.policies].flatMap(([name, policy]) => {
+    if (name === names.ownFolder) return grantedInPolicy(situation, EVERY_NAMESPACE, policy);
+    if (!name.startsWith(names.grantsPrefix)) return [];
+    return grantedInPolicy(situation, name.slice(names.grantsPrefix.length), policy);
+  });
+}
+
+function grantedInPolicy({ vault }: Situation, role: string, policy = ''): Granted[] {
+  return parsePolicy(policy)
+    .filter(({ capabilities }) => capabilities.includes('read') && !capabilities.includes('deny'))
+    .map(({ path, capabilities }) => ({
+      role,
+      key: capabilities.includes('update') ? 'write' : 'read',
+      path: withPlaceholder(kvPath(vault.engines, path) ?? path),
+    }));
+}
+
+function wholeEngines({ vault }: Situation, added: readonly Granted[]): string[] {
+  const found = added.filter(
+    ({ key, path }) =>
+      key === 'write' && path.endsWith('/*') && vault.engines.has(path.slice(0, -2)),
+  );
+  if (found.length === 0) return [];
+  return [
+    'This run would let pods write to a whole secrets engine:',
+    ...listed(found.map(describeGranted)),
+    WHOLE_ENGINE_ADVICE,
+  ];
+}
+
+function otherClusters(situation: Situation, added: readonly Granted[]): string[] {
+  const foldersAt = foldersReachedBy(situation);
+  const databasesAt = databaseRolesReachedBy(situation);
+  const found = added.flatMap((granted) =>
+    [...foldersAt(granted.path), ...databasesAt(granted.path)].map((one) => ({ ...one, granted })),
+  );
+  if (found.length === 0) return [];
+  const clusters = new Set([
+    ...(situation.plan.shareFoldersWith ?? []),
+    ...found.map(({ cluster }) => cluster),
+  ]);
+  return [
+    "This run would give pods access to another cluster's secrets:",
+    ...listed(
+      found.map(
+        ({ granted, cluster, theirs }) =>
+          `${describeGranted(granted)} (the cluster ${cluster} has ${theirs})`,
+      ),
+    ),
+    "If this file is a copy of that cluster's, change these entries to folders and database engines of this cluster.",
+    `If you do mean to share them, write this in the access file: share-folders-with: [${[...clusters].join(', ')}]`,
+  ];
+}
+
+/** Returns a function that finds the other clusters whose `database-roles` a granted path reaches. */
+function databaseRolesReachedBy(situation: Situation) {
+  const all = unsharedClusters(situation).flatMap((cluster) => {
+    const policy = situation.vault.policies.get(namesInVault(cluster).ownFolder);
+    return grantedInPolicy(situation, EVERY_NAMESPACE, policy)
+      .filter(({ path }) => path.endsWith('/creds/{namespace}.*'))
+      .map(({ path }) => ({ cluster, theirs: path }));
+  });
+  return (path: string) =>
+    all.filter(({ theirs }) => databaseMountOf(theirs) === databaseMountOf(path));
+}
+
+function refuseUnreadClusters(situation: Situation, added: readonly Granted[]): void {
+  const unread = unreadPolicies(situation);
+  const doubtful = added.filter(needsOtherPolicies);
+  if (unread.length === 0 || doubtful.length === 0) return;
+  throw new Refusal(
+    "Your token can't read the other clusters' policies, which show whether these new entries reach their secrets:",
+    ...listed(doubtful.map(describeGranted)),
+    'It needs:',
+    ...unread.map((name) => `  path "${policyPath(name)}" { capabilities = ["read"] }`),
+  );
+}
