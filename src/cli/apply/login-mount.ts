@@ -9,11 +9,10 @@ import { kubectlName, ownerOf } from '../../shared/kube/owner.ts';
 import { decodePod } from '../../shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
-import type { Objection } from '../common/configure/refusal.ts';
+import { listed, type Objection } from '../common/configure/refusal.ts';
 import { valueAt } from '../common/configure/values-files.ts';
 
 const KEY = 'injection.login.mount';
-const MAX_NAMED = 20;
 /** With these, a pod chooses its own mount. */
 const OWN_MOUNT = ['vault.hashicorp.com/auth-path', 'vault.hashicorp.com/auth-config-path'];
 
@@ -32,8 +31,7 @@ export async function abandonedLogins(
   const lines = [
     `This run would ${change}. The pods of these workloads log in at auth/${old}, and their replacements would not:`,
     ...(isKubeError(found) ? [`  unknown (${found.message})`] : []),
-    ...workloads.slice(0, MAX_NAMED).map((one) => `  ${one}`),
-    ...(workloads.length > MAX_NAMED ? [`  and ${workloads.length - MAX_NAMED} more`] : []),
+    ...listed(workloads),
     next
       ? `Keep that mount in values.own.yaml, or first create their roles at auth/${next}.`
       : 'Keep that mount in values.own.yaml, or first give these workloads another way to log in.',

@@ -19,6 +19,7 @@ import { Helm } from './helm.ts';
 import { type HelmFlags, previewRelease } from './install.ts';
 import { withCleanup } from './interruption.ts';
 import { RunLock } from './lock.ts';
+import { findLostAccess } from './lost-access.ts';
 import { findManager, type Manager } from './manager.ts';
 import { type Outcome, withoutHelm } from './outcome.ts';
 import { type Release, readRelease } from './release.ts';
@@ -83,7 +84,8 @@ async function apply(
   const planned = await planChanges(session, plan, run, directory);
   const installer = release && { helm, release, flags: command, client, clock, progress };
   const preview = installer && (await previewRelease(installer, planned));
-  requireConsent([...planned.objections, ...(preview?.objections ?? [])], run);
+  const lost = await findLostAccess(client, session, planned);
+  requireConsent([...lost.objections, ...planned.objections, ...(preview?.objections ?? [])], run);
 
   const changes = describeChanges(
     [...planned.steps, preview ? [preview] : []],
@@ -93,7 +95,7 @@ async function apply(
     describeTarget(plan, currentContextName(variables)),
     ...(changes.length > 0 ? changes : ['Vault and the values are up to date.']),
   ]);
-  complain(printable(planned.warnings));
+  complain(printable([...planned.warnings, ...lost.warnings]));
   if (preview) complain(printable(await warnOfWorkloads(client, preview.rendering)));
   if (run.dryRun) return 0;
   if (changes.length > 0 && !command.yes) {
