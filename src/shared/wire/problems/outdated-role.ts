@@ -21,4 +21,4 @@ export function describeOutdatedRole(pod: PodWithRole, access: Access): string |
 }
 
 export const RECREATE_FOR_ROLE =
-  're-create the pod (if its manifest has the annotation vault-approle, remove that first, and if it has the init container, update that or run kubernetes-vault inject again)';
+  're-create the pod (if its manifest has the annotation vault-approle, remove that first, and if it has the init container, update that container, or generate it again)';

@@ -194,7 +194,7 @@ export const REFUSALS = {
     'app',
     refusal((value) => [
       `the pod has the role "${value}", but the access file gives its namespace and service account a different one`,
-      forApp`delete the pod, so that its replacement gets the current role. If its manifest names the role, remove that, or run kubernetes-vault inject again`,
+      forApp`delete the pod, so that its replacement gets the current role. If its manifest names the role, remove that, or generate the manifest again if it has the init container`,
     ]),
   ),
   // Unless such a pod waits for secrets, only an outage keeps it from exiting.
