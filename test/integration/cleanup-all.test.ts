@@ -415,12 +415,12 @@ test('it searches every layout and both versions of KV, and leaves what a namesp
 
 test("a namespace whose folder contains the others' earlier folders takes none of their secrets", async (t) => {
   await addRulesFor(t, 'prod-own-folder', rule(`secret/data/${ROLE}/*`));
-  await put('apps/busy/db');
-  await writeFor(t, 'sys/policies/acl/busy-developers', {
-    policy: rule('secret/data/apps/busy/*'),
+  await put('apps/quiet/db');
+  await writeFor(t, 'sys/policies/acl/quiet-developers', {
+    policy: rule('secret/data/apps/quiet/*'),
   });
   assert.match(await cleanup(`apps ${DESTROY}`, asRoot), UNSAFE);
-  await assertKept('secret/data/apps/busy/db', 'sys/policies/acl/busy-developers');
+  await assertKept('secret/data/apps/quiet/db', 'sys/policies/acl/quiet-developers');
 });
 
 test('without permission to delete a secret, it stops before its first change', async (t) => {
