@@ -12,7 +12,6 @@ import {
   guide,
   IDLE_APP,
   installBySetup,
-  shownIn,
   UPGRADE,
   uninstall,
 } from '../../support/shop.ts';
@@ -21,6 +20,18 @@ import { deleteNamespaces } from '../../support/users.ts';
 export const SECRET = 'secret/apps/shop/db';
 export const PASSWORD = 'swordfish';
 const OTHER_NAMESPACES = ['billing', 'legacy', 'shop-pr-42'];
+
+/** A role of the user's own, which several namespaces share. */
+const SHARED_ROLE = {
+  role_type: 'jwt',
+  bound_audiences: ['vault'],
+  bound_claims_type: 'glob',
+  bound_claims: { '/kubernetes.io/namespace': 'shop-pr-*' },
+  user_claim: 'iss',
+  claim_mappings: { '/kubernetes.io/namespace': 'namespace', '/kubernetes.io/pod/name': 'pod' },
+  token_policies: ['shop-previews'],
+  token_period: '1h',
+};
 
 /** An installation whose Vault has an audit log, and a secret that a grant, a writer and every kind of login can read. */
 export class AuditedInstallation {
@@ -38,7 +49,10 @@ export class AuditedInstallation {
     await administer(admin, this.vault);
     for (const name of ['shop', ...OTHER_NAMESPACES]) await kubectl('create', 'namespace', name);
     await this.#install();
-    await admin.types(guide('how-to/access', 'Prepare Vault'));
+    admin.writes('previews.json', JSON.stringify(SHARED_ROLE));
+    await admin.typed(`vault kv put secret/previews/shop/db password=example
+      echo 'path "secret/data/previews/shop/*" { capabilities = ["read"] }' | vault policy write shop-previews -
+      vault write auth/prod-accounts/role/shop-previews @previews.json`);
     await admin.typed(`vault kv put ${SECRET} password=${PASSWORD}
       echo 'path "secret/data/+/shop/*" { capabilities = ["read"] }' | vault policy write web -
       { vault policy read prod-controllers; sed s/sample-app/web/ deploy/quick-start/policies/controller.hcl; } |
@@ -66,8 +80,8 @@ export class AuditedInstallation {
     admin.writes('access.yaml', stringify({ cluster: 'prod', grants }));
     await installBySetup(admin, '-f access.yaml');
     const rules = [{ approles: ['web'], namespaces: ['legacy'], roleIds: { web } }];
-    const login = shownIn(guide('how-to/access', 'Configure authentication'));
-    admin.writes('values.own.yaml', stringify({ ...login, authorization: { rules } }));
+    const injection = { login: { mount: 'prod-accounts', type: 'jwt', audience: 'vault' } };
+    admin.writes('values.own.yaml', stringify({ injection, authorization: { rules } }));
     await admin.typed(UPGRADE);
   }
 }
