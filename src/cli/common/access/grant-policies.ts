@@ -12,7 +12,7 @@ import { hasPlaceholder, namespaceFolder } from '../../../shared/wire/namespace-
 import type { AssignedRole } from './assigned-roles.ts';
 import { DERIVED_MARKS, FORMER_ACCOUNT_MARK, groupMark, SHARED_MARKS } from './marks.ts';
 import { accessIn, namesInVault, type SetupPlan } from './plan.ts';
-import type { KnownToVault, PolicyPlan } from './policies.ts';
+import type { KnownToVault, PolicyPlan } from './policy-plan.ts';
 
 export function rule(path: string, ...capabilities: string[]): string {
   return `path "${path}" { capabilities = [${capabilities.map((name) => `"${name}"`).join(', ')}] }`;

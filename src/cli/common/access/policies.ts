@@ -7,7 +7,7 @@ import {
 } from '../../../shared/wire/namespace-folder.ts';
 import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
-import { type AssignedRole, assignedRoles } from './assigned-roles.ts';
+import { assignedRoles } from './assigned-roles.ts';
 import {
   assignedPolicy,
   grantedNamespaces,
@@ -18,40 +18,9 @@ import {
   splitKvPath,
 } from './grant-policies.ts';
 import { COMMAND_MARK, connectionVariables, NO_ROLE_ID_MARK, VARIABLES_MARK } from './marks.ts';
-import { namesInVault, type SetupPlan } from './plan.ts';
+import { namesInVault } from './plan.ts';
+import type { KnownToVault, PolicyPlan } from './policy-plan.ts';
 import { creationLimits } from './role-creation.ts';
-
-/** What only Vault knows. `apply` passes placeholders for the accessors, and Terraform references to its resources. */
-export interface KnownToVault {
-  readonly accountsAccessor: string;
-  readonly podsAccessor: string;
-  /** How a policy's paths to the secrets of the engine `kv` begin: `secret/data` in KV 2, and `secret` in KV 1. */
-  readonly dataPrefix: string;
-  /** `read` in KV 2. `deny` in KV 1, where a path with `metadata/` would be an ordinary secret. */
-  readonly onMetadata: string;
-  /** Whether a granted path may begin with a child Vault namespace. `apply` refuses such a path, but Terraform can't tell. */
-  readonly mayHaveChildNamespaces?: boolean;
-  /** The lines that follow from what the user has added in Vault. Terraform's policies have no such additions. */
-  readonly carriedOver?: (assigned: AssignedRole) => readonly string[];
-}
-
-export type PolicyPlan = Pick<
-  SetupPlan,
-  | 'kv'
-  | 'folder'
-  | 'namespace'
-  | 'formerNamespaces'
-  | 'namespaces'
-  | 'engines'
-  | 'grants'
-  | 'groups'
-  | 'formerServiceAccounts'
-  | 'databaseRoles'
-  | 'invocation'
-> & {
-  readonly cluster: { readonly name: string };
-  readonly vault?: SetupPlan['vault'];
-};
 
 /** The names of the policies that follow from the grants and groups. */
 export function policiesOfRoles(plan: PolicyPlan): string[] {

@@ -1,5 +1,6 @@
 /** Measures policies and roles as Vault does. */
-import { type PolicyPlan, setupPolicies } from './policies.ts';
+import { setupPolicies } from './policies.ts';
+import type { PolicyPlan } from './policy-plan.ts';
 import { setupRoles } from './roles.ts';
 
 export const FEWER_RULES =

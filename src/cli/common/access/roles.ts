@@ -3,7 +3,7 @@ import { NAMESPACE_ROLE_LIMITS } from '../../../controller/delivery/namespace-ro
 import { type AssignedRole, assignedRoles } from './assigned-roles.ts';
 import { grantedNamespaces } from './grant-policies.ts';
 import { AUDIENCES, CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE, namesInVault } from './plan.ts';
-import type { PolicyPlan } from './policies.ts';
+import type { PolicyPlan } from './policy-plan.ts';
 
 export interface SetupRole {
   /** A `login` role is at the JWT mount. A `namespace` role is the AppRole of a namespace with grants, a group or a service account. */

@@ -7,8 +7,7 @@ import {
   namespaceFolder,
 } from '../../../../shared/wire/namespace-folder.ts';
 import { FORMS } from './names.ts';
-import type { SetupOptions } from './options.ts';
-import type { Contradiction } from './rules.ts';
+import type { Contradiction, SetupOptions } from './options.ts';
 
 export function* groupProblems(
   options: SetupOptions,

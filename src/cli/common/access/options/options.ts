@@ -1,4 +1,5 @@
 /** The options of table.ts, as the code sees them: `pod-vault-addr` is the field `podVaultAddr`. */
+import type { ConfigPath, Flaw } from '../../../../shared/config/problem.ts';
 import { OPTIONS, type Option } from './table.ts';
 
 type Table = typeof OPTIONS;
@@ -34,6 +35,11 @@ export const ALL_OPTIONS: readonly NamedOption[] = Object.entries(OPTIONS).map((
 export const DEFAULT_OPTIONS = Object.fromEntries(
   ALL_OPTIONS.flatMap((one) => (one.default === undefined ? [] : [[one.field, one.default]])),
 ) as Defaults;
+
+/** A broken rule, with the path of the value in the access file. */
+export interface Contradiction extends Flaw {
+  readonly path: ConfigPath;
+}
 
 /** A mistake in what `setup` was given. The message says what to do. */
 export class SetupError extends Error {}

@@ -13,12 +13,7 @@ import { hasPlaceholder, namespaceFolder } from '../../../../shared/wire/namespa
 import { splitKvPath } from '../grant-policies.ts';
 import { groupProblems } from './group-rules.ts';
 import { FORMS, isVaultsOwn } from './names.ts';
-import type { SetupOptions } from './options.ts';
-
-/** A broken rule, with the path of the value in the access file. */
-export interface Contradiction extends Flaw {
-  readonly path: ConfigPath;
-}
+import type { Contradiction, SetupOptions } from './options.ts';
 
 /** What decides how a granted path is read. */
 type PathOptions = Pick<
