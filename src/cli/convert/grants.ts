@@ -126,7 +126,7 @@ function grantsFor(needed: readonly WritersPath[]): WritersGrant[] {
     for (const [path, writers] of Map.groupBy(own, ({ path }) => path)) {
       const namespaces = writers.map(({ namespace }) => namespace);
       const empty = { namespaces, 'service-accounts': [account], read: [] };
-      grants.getOrInsert(`${account} ${namespaces}`, empty).read.push(path);
+      grants.getOrInsert(`${account} ${namespaces.join()}`, empty).read.push(path);
     }
   }
   return [...grants.values()].map((grant) => ({ ...grant, read: grant.read.toSorted() }));
