@@ -39,6 +39,7 @@ const [editor, viewer] = [
 const GROUP = { name: 'previews', namespaces: ['pr-*'], folder: 'previews/web' };
 await helmOn(plane).install(
   'logins',
+  '--set=watchNamespace={shop,pr-*}',
   `--set-json=namespaceRoles.groups=${JSON.stringify([GROUP])}`,
 );
 await helmSucceeds(

@@ -124,11 +124,14 @@ function adviceFor(
   if (group !== undefined)
     return `the group ${group.name} has no access to a path outside its folder, ${folder}. To use the group's own secret, write ./NAME. If every namespace of the group may use the path, ask your platform team to add to the group${part}: ${formatPaths(grant)}`;
   const cause = `a path outside ${folder} needs a grant, which ${APPLY_COMMAND} creates`;
+  const narrower = ownServiceAccount(grant)
+    ? ''
+    : ' To limit the grant to this pod, give the pod a service account of its own.';
   if (permissions === undefined)
-    return `${cause}. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`;
+    return `${cause}.${narrower} Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`;
   const reserved = missing.find((one) => permissions.isGrantedInNamespace(identity, one));
   if (reserved === undefined)
-    return `${cause}. If the secret's owners agree, ask your platform team to add to access.yaml${part}: ${formatGrant(grant)}`;
+    return `${cause}.${narrower} If the secret's owners agree, ask your platform team to add to access.yaml${part}: ${formatGrant(grant)}`;
   // A grant for the whole namespace would undo what the file's author has intended.
   const narrow = { ...grant, serviceAccount: ownServiceAccount(grant) ?? 'SERVICE-ACCOUNT' };
   return `${reserved.path} is granted only to other service accounts than this pod's, ${identity.serviceAccount}. If the pod may use it, run it with a service account of its own, and ask your platform team to add to access.yaml${part}: ${formatGrant(narrow)}`;
