@@ -13,9 +13,16 @@ import { Tofu } from '../support/tofu.ts';
 import { tokenIssuer } from '../support/vault/service-accounts.ts';
 import { basicRights, mountsAndPolicies, NO_CHANGES } from './vault.ts';
 
-const SOURCE = 'src/cli/setup/terraform/new-grants.ts';
-const FOREIGN = quoting(SOURCE, "access to another cluster's secrets:", / (.*?)\. If /);
-const WHOLE = quoting(SOURCE, 'write to a whole secrets engine:', / (.*?)\. Pods /);
+const FOREIGN = quoting(
+  'src/cli/setup/terraform/new-grants.ts',
+  "access to another cluster's secrets:",
+  / (.*?)\. If /,
+);
+const WHOLE = quoting(
+  'src/cli/setup/terraform/new-grants.ts',
+  'write to a whole secrets engine:',
+  / (.*?)\. Pods /,
+);
 
 const vault = await shared(startOpenBao());
 await kvOn(vault);

@@ -344,7 +344,7 @@ test('the imports stop at whatever would cut pods off, or leave a grant behind',
   );
   assert.match(
     output,
-    quoting('src/cli/setup/terraform/imports.ts', 'for a namespace without a grant in this file'),
+    quoting('src/cli/setup/terraform/imports.ts', 'for a namespace, service account or group that'),
   );
   const withGrants = { ...plan, engines: ACCESS.engines, grants: ACCESS.grants, copyKeys: true };
   const added = await tofu.apply(setupTerraform(withGrants, { imports: true })).catch(String);

@@ -43,7 +43,9 @@ test('the grant is whole in the Event, however long the rest is', () => {
   const event = eventOf(namespace, lacking(namespace, read, 'long '.repeat(2_000)), {
     managedBy: 'terraform',
   });
-  assert.deepEqual(grantIn(event), [{ namespaces: [namespace], read }]);
+  assert.deepEqual(grantIn(event), [
+    { namespaces: [namespace], 'service-accounts': ['web'], read },
+  ]);
   assert.doesNotMatch(event, /…$/);
 });
 
@@ -56,7 +58,9 @@ test('of too many paths, the Event has a valid grant for the first ones', () => 
 test('names that YAML would not take for text are quoted', () => {
   for (const name of ['2048', 'null', '1e3']) {
     const event = eventOf(name, lacking(name, ['@team/a']));
-    assert.deepEqual(grantIn(event), [{ namespaces: [name], read: ['@team/a'] }]);
+    assert.deepEqual(grantIn(event), [
+      { namespaces: [name], 'service-accounts': ['web'], read: ['@team/a'] },
+    ]);
   }
 });
 
@@ -109,7 +113,7 @@ test('a path with the wrapping token in it is dropped', () => {
 
 test('remedies name the way in which Vault is managed', () => {
   for (const [managedBy, way] of [
-    ['script', /run kubernetes-vault apply -f access.yaml$/],
+    ['script', /run kubernetes-vault apply -f access.yaml(?:;|$)/],
     [
       'terraform',
       /setup -f access.yaml --output terraform > printed && mv printed kubernetes-vault.tf.*upgrade the chart with the values that it outputs/,
