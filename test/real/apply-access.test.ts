@@ -68,6 +68,23 @@ await create(
   'ledger',
   idle(reading('secret/private/ledger', { serviceAccountName: 'ledger' })),
 );
+const ownerReferences = [
+  {
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Rollout',
+    name: 'canary',
+    uid: '1',
+    controller: true,
+  },
+];
+for (const [replicas, path] of [MAIL, './app'].entries()) {
+  const { metadata, spec, ...kind } = workload('ReplicaSet', reading(path));
+  await create('shop', `canary-${replicas}`, {
+    ...kind,
+    metadata: { ...metadata, ownerReferences },
+    spec: { ...spec, replicas },
+  });
+}
 await create('pay', 'denied', idle(reading('secret/private/ledger')));
 await create(
   'pay',
@@ -82,6 +99,8 @@ const installed = await user.applies();
 assert.equal(installed.code, 0, installed.output);
 await admissionOn(plane).inEffect('shop');
 await create('shop', 'bare', reading('secret/data/shared/mail'));
+await create('shop', 'terminating', reading(MAIL, { nodeName: 'node' }));
+await plane.request('DELETE', '/api/v1/namespaces/shop/pods/terminating');
 await create('pr-1', 'bare', reading('./db'));
 await user.types(
   `helm install secrets ${join(CHART, '../vault-secrets')} -n shop --set=image=init,secrets.smtp.keys.key=${MAIL}#key`,
@@ -103,7 +122,7 @@ async function losers(changes: object): Promise<string[]> {
   return namedIn(output);
 }
 
-test('an older file is refused, with each kind of workload that uses the missing grant', async () => {
+test('an older file is refused, with each kind of workload that uses the missing grant, but no former revision', async () => {
   const { code, output } = await applies(without(FOR_SHOP), '--yes');
   assert.equal(code, 1);
   assert.deepEqual(namedIn(output), [

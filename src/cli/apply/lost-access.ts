@@ -119,8 +119,8 @@ function usersIn(cluster: Cluster, situation: Situation): User[] {
   });
   const clientOf = clientsOf(situation);
   return all.flatMap(([reader, found]) => {
-    // Nothing reads from Vault for a Secret whose writer is gone.
-    if (reader.owner.kind === 'Secret') return [];
+    // Nothing reads from Vault for a Secret whose writer is gone, and a terminating pod is replaced from its template.
+    if (reader.owner.kind === 'Secret' || reader.pod.metadata?.deletionTimestamp) return [];
     const reads = found.filter(({ as, secret }) => as === 'writer' || secret === undefined);
     const mayReadMore =
       unresolved.has(reader) ||

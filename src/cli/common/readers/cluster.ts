@@ -1,4 +1,5 @@
 /** Lists the objects that may read from Vault. The ClusterRole `view` allows all of it, except for the Secrets' metadata. */
+import { fields, time } from '../../../shared/base/json.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import type { Owner } from '../../../shared/kube/owner.ts';
@@ -96,14 +97,31 @@ function withPullSecrets(pod: Pod, account: ServiceAccount | undefined): Pod {
   return { ...pod, spec: { ...pod.spec, imagePullSecrets: account.imagePullSecrets } };
 }
 
+function controllerOf(object: KubeObject | undefined) {
+  return object?.metadata?.ownerReferences?.find(({ controller }) => controller);
+}
+
+/** A custom resource such as an Argo Rollout isn't listed, so its ReplicaSets stand for it, except for its former ones. */
+function withoutHistory(workloads: readonly KubeObject[]): KubeObject[] {
+  const isIdle = ({ spec }: KubeObject & { spec?: unknown }) => fields(spec)['replicas'] === 0;
+  const createdAt = ({ metadata }: KubeObject) => time(metadata?.creationTimestamp) ?? 0;
+  const families = Map.groupBy(
+    workloads,
+    (one) => (one.kind === 'ReplicaSet' && controllerOf(one)?.uid) || one,
+  );
+  return [...families.values()].flatMap((family) => {
+    const active = family.filter((one) => !isIdle(one));
+    if (active.length > 0) return active;
+    return family.toSorted((a, b) => createdAt(a) - createdAt(b)).slice(-1);
+  });
+}
+
 function appsAmong(
   objects: readonly KubeObject[],
   accounts: ReadonlyMap<string, ServiceAccount>,
 ): Omit<App, 'configMaps'>[] {
   const workloads = objects.filter(({ kind }) => kind !== 'Pod');
   const byUid = new Map(workloads.map((one) => [one.metadata?.uid, one]));
-  const controllerOf = (object: KubeObject | undefined) =>
-    object?.metadata?.ownerReferences?.find(({ controller }) => controller);
   const ownerOf = (object: KubeObject): Owner => {
     const parent = controllerOf(object);
     // A Deployment or a CronJob is the grandparent of its pods.
@@ -124,7 +142,7 @@ function appsAmong(
     .filter((one): one is Pod => one.kind === 'Pod')
     .filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
   const topLevel = workloads.filter((one) => !byUid.has(controllerOf(one)?.uid));
-  const templates = topLevel.flatMap((object) => workloadsIn(object, () => ''));
+  const templates = withoutHistory(topLevel).flatMap((object) => workloadsIn(object, () => ''));
   return [
     ...pods.map((pod) => ({
       owner: ownerOf(pod),
