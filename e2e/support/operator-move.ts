@@ -30,10 +30,10 @@ export class OperatorMove {
   }
 
   /** Adds the grants to this access file, and applies them. */
-  async grant(access: object): Promise<void> {
+  async grant(access: object, flags = ''): Promise<void> {
     const grants = parse(readFileSync(this.#reader.path('converted/_grants.yaml'), 'utf8'));
     this.#reader.writes('access.yaml', stringify({ ...access, ...grants }));
-    await this.follow('Grant');
+    await this.#reader.typed(`${this.commandsOf('Grant').trim()} ${flags}\n`);
   }
 
   /** As `NAMESPACE/NAME`, the Secrets that would be deleted with an operator's objects. */

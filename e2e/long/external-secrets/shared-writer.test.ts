@@ -127,7 +127,7 @@ async function moveFromOperator(scope: string): Promise<void> {
   edit('access.yaml', (access) => delete access.grants);
   await reader.typed(move.commandsOf('Convert for a shared writer').replace('-A', scope));
   edit(CONVERTED, (values) => Object.assign(values, { refresh: `${REFRESH_SECONDS}s` }));
-  await move.grant({ registry: 'registry.example/team' });
+  await move.grant({ registry: 'registry.example/team' }, '--as-given=access');
   await move.follow('Protect the Secrets');
   await move.follow('Install the writers');
   await move.follow('Check the result');

@@ -115,7 +115,8 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
     await deploy('billing', 'files', MAIL_FILE);
     const pod = await onlyPod('billing', 'files');
     reader.writes('access.yaml', ACCESS.replace('[shop, billing]', '[shop]'));
-    await reader.typed(APPLY);
+    await assert.rejects(reader.typed(APPLY), /Deployment billing\/files: secret\/shared\/mail/);
+    await reader.typed(`${APPLY} --as-given=access`);
     await eventWith('billing', 'VaultSecretStale', /grant/, pod);
     const [grant] = /- \{namespaces: .*?\}/.exec(await initLogOf(pod)) ?? [];
     assert.equal(grant, '- {namespaces: [billing], read: [secret/shared/mail]}');

@@ -26,7 +26,7 @@ function randomPlan(name: string, random: Random): SetupPlan {
   const some = (all: string[]) => [...new Set([0, 1].map(() => pick(all, random())))];
   const grants = Array.from({ length: pick([0, 1, 1, 2], random()) }, () => ({
     namespaces: some(['shop', 'blog', 'team-a']),
-    read: some(['secret/shared/mail', 'secret/*', 'old/ftp', 'pki/cert/ca']),
+    read: some(['secret/shared/mail', 'secret/shared/*', 'old/ftp', 'pki/cert/ca']),
     ...(random() < 0.3 && { write: ['pki/issue/web'] }),
   }));
   const listed = [
