@@ -18,6 +18,7 @@ import {
   kubernetesName,
   labelSelector,
   list,
+  nameOrAll,
   nameOrPrefix,
   namespacePattern,
   policyName,
@@ -231,7 +232,7 @@ const GRANTED_PATHS = {
 };
 
 const GRANT = section('', {
-  namespaces: key(list(nameOrPrefix, 'shop', { atLeast: 1 }), {
+  namespaces: key(list(nameOrAll, 'shop', { atLeast: 1 }), {
     title: 'list of names',
     description: 'The namespaces that have this grant, or `"*"` for all.',
     example: '[shop, billing]',

@@ -118,6 +118,8 @@ function readName(text: string): string | InvalidValue {
 /** The name of a namespace or Service (RFC 1123 label). Converted to lower case. */
 export const kubernetesName = value('name', readName);
 
+export const nameOrAll = value('name', (text) => (text === '*' ? text : readName(text)));
+
 /** A namespace's name, or its start and a `*`, which is the only pattern that Vault's policies know. */
 export const nameOrPrefix = value('name', (text) =>
   /^[a-z0-9-]*\*$/.test(text) ? text : readName(text),

@@ -52,6 +52,7 @@ const COMPANIONS: Readonly<Record<string, string>> = {
   'vault.auth.approle.secretIdFile': 'vault.auth.approle.roleId',
   'vault.auth.approle.roleId': 'vault.auth.approle.secretIdFile',
   'namespaceRoles.grants[0].read': 'namespaceRoles.grants[0].namespaces',
+  'namespaceRoles.grants[0].serviceAccounts': 'namespaceRoles.grants[0].namespaces',
   'namespaceRoles.grants[0].write': 'namespaceRoles.grants[0].namespaces',
   'rollouts.paths[0].namespaces': 'rollouts.paths[0].prefixes',
   'rollouts.paths[0].prefixes': 'rollouts.paths[0].namespaces',
@@ -67,13 +68,17 @@ function configWith(name: string, value: string): string {
   for (const key of needed) {
     const companion = COMPANIONS[key];
     if (companion !== undefined) needed.add(companion);
+    if (key.startsWith('namespaceRoles.groups[0]')) {
+      for (const one of ['name', 'namespaces', 'folder'])
+        needed.add(`namespaceRoles.groups[0].${one}`);
+    }
     if (key.startsWith('authorization.rules[0]')) {
       needed.add('authorization.rules[0].approles').add('authorization.rules[0].namespaces');
     }
   }
   for (const [key, { doc }] of keys) {
     const isInOptionalPart =
-      /^(authorization|vault\.auth|rollouts\.paths|namespaceRoles\.grants)\b/.test(key);
+      /^(authorization|vault\.auth|rollouts\.paths|namespaceRoles\.(grants|groups))\b/.test(key);
     if (doc.default === undefined && !isInOptionalPart) needed.add(key);
   }
   if (!/^vault\.(tokenFile|auth)\b/.test(name)) needed.add('vault.token');

@@ -13,6 +13,7 @@ test('namespace roles need only their mount, and then apply to all namespaces', 
     loginMount: 'accounts',
     audience: 'kubernetes-vault',
     grants: [],
+    groups: [],
     managedBy: 'script',
     reversePort: 28_200,
   });
