@@ -21,6 +21,11 @@ export function isGrantable(path: string): boolean {
   return isPlain && !/^(?:sys|auth|identity)\//.test(path) && sanitize(path) === path;
 }
 
+/** Returns the namespace in a path such as `database/creds/shop.web`, which `database-roles` opens to `shop`. */
+export function namespaceOfDatabaseRole(path: string): string | undefined {
+  return /\/(?:static-)?creds\/([^./]+)\.[^/]+$/.exec(path)?.[1];
+}
+
 /** Whether a granted path or a listed namespace stands for this one. Only a final `*` is a wildcard. */
 export function prefixCovers(pattern: string, name: string): boolean {
   return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name;

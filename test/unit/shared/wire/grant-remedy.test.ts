@@ -66,6 +66,21 @@ test("no line opens another team's folder, or another service account's secret",
   assert.match(remedyFor('pay/web/pay', 'secret/private/common'), /service-accounts: \[web\]/);
 });
 
+test('no line opens a database role that is named after another namespace', () => {
+  for (const [pod, path] of [
+    ['pr-1/web/group_previews', 'database/creds/web.app'],
+    ['pay/web/pay', 'db/eu/static-creds/bank.fixed'],
+  ] as const) {
+    const remedy = remedyFor(pod, path);
+    assert.match(remedy, /ask the secret's owners/, path);
+    assert.doesNotMatch(remedy, /read:/, path);
+  }
+  assert.match(remedyFor('pay/web/pay', 'database/creds/pay.web'), /under grants/);
+  assert.match(remedyFor('pay/web/pay', 'secret/creds/smtp.example'), /under grants/);
+  const listed = { ...SETUP, namespaces: [compileGlob('pay')] };
+  assert.match(remedyFor('pay/web/pay', 'database/creds/orders.reader', listed), /under grants/);
+});
+
 test("with folders at the top of the engine, only a listed namespace's is another team's", () => {
   const setup = { folder: 'secret/{namespace}', namespaces: ['pay', 'bank'].map(compileGlob) };
   assert.match(remedyFor('pay/web/pay', 'secret/bank/db', setup), /another team's folder/);

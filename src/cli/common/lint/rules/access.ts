@@ -10,6 +10,7 @@ import {
   isGrantable,
   type MissingGrant,
   mergeGrants,
+  namespaceOfDatabaseRole,
   ownServiceAccount,
 } from '../../../../shared/wire/grant.ts';
 import { APPLY_COMMAND } from '../../../../shared/wire/setup-remedy.ts';
@@ -104,8 +105,7 @@ function deniedPaths(pod: PlannedPod, identity: PodIdentity): OutsidePath[] {
 
 /** Whether the path has the shape that `database-roles` opens to the namespace. */
 function isOwnDatabaseRole({ path, kind }: PathRequest, namespace: string): boolean {
-  const [, owner] = /\/(?:static-)?creds\/([^./]+)\.[^/]+$/.exec(path) ?? [];
-  return kind === 'read' && owner === namespace;
+  return kind === 'read' && namespaceOfDatabaseRole(path) === namespace;
 }
 
 function adviceFor(

@@ -8,6 +8,7 @@ import {
   formatPaths,
   includesGrant,
   type MissingGrant,
+  namespaceOfDatabaseRole,
   ownServiceAccount,
 } from '../../grant.ts';
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../namespace-folder.ts';
@@ -38,9 +39,9 @@ export function grantRemedy(
   if (outdated) return forApp`${outdated}, so ${RECREATE_FOR_ROLE}`;
 
   // Only Terraform can't look up the KV engines in Vault.
-  const isInOwnEngine = (path: string) => path.startsWith(`${access.folder.split('/')[0]}/`);
+  const readsOnlyOwnEngine = grant.read.every((path) => isInOwnEngine(path, access));
   const engines =
-    setup?.managedBy === 'terraform' && !grant.read.every(isInOwnEngine)
+    setup?.managedBy === 'terraform' && !readsOnlyOwnEngine
       ? 'list any other KV engine and its version under engines, '
       : '';
   if (includesGrant(own, grant))
@@ -56,7 +57,7 @@ export function grantRemedy(
   const apply = advise`${engines}and have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`;
   if (own.group) {
     const { name, namespaces, folder } = own.group;
-    const canBeCopied = grant.write.length === 0 && grant.read.every(isInOwnEngine);
+    const canBeCopied = grant.write.length === 0 && readsOnlyOwnEngine;
     const copy = canBeCopied ? `put a copy in ${folder}/, or ` : '';
     return forVaultAdmin`correct the path, unless every pod in the namespaces ${namespaces.join(', ')} may use it. In that case, ${copy}add "${formatPaths(grant)}" to the group ${name} in access.yaml, ${apply}`;
   }
@@ -79,10 +80,20 @@ function describeOwner(
   const { folder } = accessOf(access, pod);
   if (covers([folder, `${folder}/*`], path)) return undefined;
   if (isPrivate(path, access)) return `access.yaml grants ${path} only to other service accounts`;
-  const owner = namespaceInPath(path, access.folder);
-  const isServed = owner && setup?.namespaces?.some(({ matches }) => matches.test(owner));
+  const isOtherTeam = (namespace: string | undefined) =>
+    namespace &&
+    namespace !== pod.namespace &&
+    setup?.namespaces?.some(({ matches }) => matches.test(namespace));
   const groupFolders = access.groups.map((group) => `${group.folder}/*`);
-  return isServed || covers(groupFolders, path) ? `${path} is in another team's folder` : undefined;
+  if (isOtherTeam(namespaceInPath(path, access.folder)) || covers(groupFolders, path))
+    return `${path} is in another team's folder`;
+  if (isOtherTeam(namespaceOfDatabaseRole(path)) && !isInOwnEngine(path, access))
+    return `${path} is named like another team's database role`;
+  return undefined;
+}
+
+function isInOwnEngine(path: string, { folder }: Access): boolean {
+  return path.startsWith(`${folder.split('/')[0]}/`);
 }
 
 function isPrivate(path: string, { grants, groups }: Access): boolean {
