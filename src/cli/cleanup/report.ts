@@ -65,7 +65,7 @@ export function leaseWarning(leases: readonly ExpiredLease[], program: string): 
 
 export function customRoleList(roles: readonly Role[]): string {
   return [
-    "A person has created or changed these custom roles, so the controllers can't restore them:",
+    "The controllers can't restore these custom roles, because apply or a person has created or changed them:",
     ...roles.map(({ role, whyCustom }) => `  ${sanitize(`${role} (${whyCustom})`)}`).sort(),
   ].join('\n');
 }

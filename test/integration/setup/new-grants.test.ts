@@ -12,7 +12,15 @@ await write('sys/mounts/pki', { type: 'pki' });
 
 const NO_PATHS = { read: [], write: [] };
 const PREVIEWS = { name: 'previews', namespaces: ['pr-*'], folder: 'previews/web', ...NO_PATHS };
-const PROD = { folder: 'apps', databaseRoles: ['database'], groups: [PREVIEWS] };
+const forLedger = (...read: string[]) => ({
+  grants: [{ namespaces: ['pay'], serviceAccounts: ['ledger'], read, write: [] }],
+});
+const PROD = {
+  folder: 'apps',
+  databaseRoles: ['database'],
+  groups: [PREVIEWS],
+  ...forLedger('secret/private/ledger', 'secret/shared/mail'),
+};
 await new Administrator(vault).setsUp(planOf('prod', PROD));
 await store('secret/data/apps/billing/db');
 
@@ -31,7 +39,8 @@ test("production's entries are refused in another cluster, whoever they are for"
     granting('database/creds/billing.orders'),
     granting('database/static-creds/*'),
     { grants: [{ namespaces: ['*'], read, write: [] }] },
-    { grants: [{ namespaces: ['pay'], serviceAccounts: ['ledger'], read, write: [] }] },
+    forLedger(...read),
+    forLedger('secret/private/ledger'),
     { groups: [{ ...ownGroup, read }] },
     { groups: [PREVIEWS] },
     { databaseRoles: ['database'] },
@@ -48,6 +57,14 @@ test("shared secrets and the cluster's own engines are allowed", async () => {
   const own = { ...granting(...paths), databaseRoles: ['staging-database'] };
   const output = await new Administrator(vault).setsUp(planOf('staging', own), '--dry-run');
   assert.match(output, /Would write the policy staging-grants\.shop/);
+  const ofLedger = planOf(
+    'staging',
+    forLedger('secret/shared/mail', 'secret/private/staging/ledger'),
+  );
+  assert.match(
+    await new Administrator(vault).setsUp(ofLedger, '--dry-run'),
+    /staging-grants\.sa_pay_ledger/,
+  );
 });
 
 test('a layout that covers a whole engine leaves its folder shared/ to all clusters', async () => {

@@ -5,7 +5,7 @@
 import { EVERY_NAMESPACE } from '../../../shared/wire/access.ts';
 import { accessIn, namesInVault } from '../access/plan.ts';
 import { parsePolicy } from '../access/policy-parser.ts';
-import { kvPath } from './engines.ts';
+import { engineOf, kvPath } from './engines.ts';
 import { foldersReachedBy, unreadPolicies, unsharedClusters, withPlaceholder } from './folders.ts';
 import {
   databaseMountOf,
@@ -14,6 +14,7 @@ import {
   grantedBy,
   needsOtherPolicies,
   newAmong,
+  SHARED_FOLDER,
   WHOLE_ENGINE_ADVICE,
 } from './granted.ts';
 import { listed, Refusal } from './refusal.ts';
@@ -65,7 +66,11 @@ function otherClusters(situation: Situation, added: readonly Granted[]): string[
   const foldersAt = foldersReachedBy(situation);
   const databasesAt = databaseRolesReachedBy(situation);
   const found = added.flatMap((granted) =>
-    [...foldersAt(granted.path), ...databasesAt(granted.path)].map((one) => ({ ...one, granted })),
+    [
+      ...foldersAt(granted.path),
+      ...databasesAt(granted.path),
+      ...samePrivatePath(situation, granted),
+    ].map((one) => ({ ...one, granted })),
   );
   if (found.length === 0) return [];
   const clusters = new Set([
@@ -83,6 +88,21 @@ function otherClusters(situation: Situation, added: readonly Granted[]): string[
     "If this file is a copy of that cluster's, change these entries to folders and database engines of this cluster.",
     `If you do mean to share them, write this in the access file: share-folders-with: [${[...clusters].join(', ')}]`,
   ];
+}
+
+/** A private secret is outside of all folders, so only the same service account's grant shows whose it is. */
+function samePrivatePath(situation: Situation, { role, path }: Granted) {
+  const { engines, policies } = situation.vault;
+  if (path.startsWith(`${engineOf(engines, path)?.mount}/${SHARED_FOLDER}/`)) return [];
+  const hasPath = (cluster: string) =>
+    grantedInPolicy(situation, role, policies.get(namesInVault(cluster).grantsPrefix + role)).some(
+      (one) => one.path === path,
+    );
+  // Several clusters often use one role of another engine, such as pki/issue/web.
+  const isSecret = engineOf(engines, path)?.kvVersion !== undefined;
+  return unsharedClusters(situation)
+    .filter((cluster) => isSecret && hasPath(cluster))
+    .map((cluster) => ({ cluster, theirs: "it as that service account's private secret" }));
 }
 
 /** Returns a function that finds the other clusters whose `database-roles` a granted path reaches. */

@@ -2,6 +2,7 @@
 import { type Fields, fields, text } from '../../../shared/base/json.ts';
 import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { isAssignedRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
+import { assignedRoles } from '../access/assigned-roles.ts';
 import { TERRAFORM_SUFFIX } from '../access/marks.ts';
 import { isPolicyOfRole, namesInVault, type SetupPlan } from '../access/plan.ts';
 import { policiesOfRoles } from '../access/policies.ts';
@@ -24,7 +25,7 @@ export interface VaultState {
   readonly mounts: AuthMounts;
   readonly engines: Engines;
   readonly policyNames: ReadonlySet<string>;
-  /** This cluster's policies, and each other cluster's policy for folders if the token may read it. */
+  /** This cluster's policies, and those of other clusters that they are compared with, if the token may read them. */
   readonly policies: ReadonlyMap<string, string>;
   /** The settings of those roles that the run concerns, and that exist, by their paths. */
   readonly roles: ReadonlyMap<string, Fields>;
@@ -84,7 +85,7 @@ export async function readVault(
   );
   const [ownPolicies, otherPolicies, roles, keyConfig, namespaceRoles] = await Promise.all([
     readPolicies(vault, own),
-    readOtherFolderPolicies(vault, otherClusters(mounts, plan), policyNames),
+    readOtherPolicies(vault, comparedPolicies(mounts, plan), policyNames),
     readAll(vault, 'reading roles', inMounts),
     mounts.has(names.accounts) ? vault.read(`auth/${names.accounts}/config`) : undefined,
     listsRoles && mounts.has(names.pods) ? vault.list(`auth/${names.pods}/role`) : undefined,
@@ -205,12 +206,23 @@ export function policyTextIn(stored: Fields | undefined): string | undefined {
   return text(stored?.['policy'])?.replaceAll('\r', '').trim();
 }
 
-async function readOtherFolderPolicies(
+/** Of each other cluster, the policy for folders, and those of the service accounts that this cluster has too. */
+function comparedPolicies(mounts: AuthMounts, plan: SetupPlan): Set<string> {
+  const accounts = assignedRoles(plan).filter(({ kind }) => kind === 'service-account');
+  const names = otherClusters(mounts, plan)
+    .map(namesInVault)
+    .flatMap(({ ownFolder, grantsPrefix }) => [
+      ownFolder,
+      ...accounts.map(({ role }) => grantsPrefix + role),
+    ]);
+  return new Set(names);
+}
+
+async function readOtherPolicies(
   vault: AdminSession,
-  clusters: readonly string[],
+  names: ReadonlySet<string>,
   existing: readonly string[],
 ): Promise<Map<string, string>> {
-  const names = new Set(clusters.map((name) => namesInVault(name).ownFolder));
   const policies = new Map<string, string>();
   const present = existing.filter((name) => names.has(name));
   await vault.forEach("reading other clusters' policies", present, async (name) => {

@@ -46,7 +46,7 @@ test('a pod with the account default is told that its grant reaches the whole na
 test("a group's pod is told who else would read the path, and gets a copy only of what KV holds", () => {
   assert.match(
     remedyFor('pr-1/web/group_previews', 'secret/shared/mail'),
-    /every pod in the namespaces pr-\*.*copy in secret\/previews\/.*"read: \[secret\/shared\/mail\]" to the group previews/,
+    /every pod in the namespaces pr-\*.*copy in secret\/previews\/.*"read: \[secret\/shared\/mail\]" into the group previews/,
   );
   assert.doesNotMatch(remedyFor('pr-1/web/group_previews', 'database/creds/web'), /copy|grants/);
 });

@@ -59,7 +59,7 @@ export function grantRemedy(
     const { name, namespaces, folder } = own.group;
     const canBeCopied = grant.write.length === 0 && readsOnlyOwnEngine;
     const copy = canBeCopied ? `put a copy in ${folder}/, or ` : '';
-    return forVaultAdmin`correct the path, unless every pod in the namespaces ${namespaces.join(', ')} may use it. In that case, ${copy}add "${formatPaths(grant)}" to the group ${name} in access.yaml, ${apply}`;
+    return forVaultAdmin`correct the path, unless every pod in the namespaces ${namespaces.join(', ')} may use it. In that case, ${copy}merge "${formatPaths(grant)}" into the group ${name} in access.yaml, ${apply}`;
   }
   const narrowest: MissingGrant = { ...grant, serviceAccount: pod.serviceAccount };
   const add = advise`add "${formatGrant(narrowest)}" under grants in access.yaml, ${apply}`;
