@@ -13,6 +13,9 @@ interface Answer {
   readonly wrap_info: { readonly token: string };
 }
 
+/** The clusters of one test file grant the same private secrets, so each lists the others. */
+const clusters = new Set<string>();
+
 export class ClusterInVault {
   readonly administrator: Administrator;
   readonly #vault: OpenBao;
@@ -23,13 +26,19 @@ export class ClusterInVault {
   constructor(vault: OpenBao, name: string) {
     this.#vault = vault;
     this.#name = name;
+    clusters.add(name);
     this.#client = new AdminClient(`${vault.addr}/v1/`, {});
     this.administrator = new Administrator(vault);
   }
 
   /** The folder is `NAME/apps`, so that several clusters can share a Vault. */
   plan(file: object): SetupPlan {
-    const text = stringify({ folder: `${this.#name}/apps`, namespaces: ['*'], ...file });
+    const text = stringify({
+      folder: `${this.#name}/apps`,
+      namespaces: ['*'],
+      'share-folders-with': [...clusters],
+      ...file,
+    });
     const options = loadOptions({ filename: 'access.yaml' }, () => text);
     const { cluster, vault } = planFor(this.#vault, this.#issuer, this.#name);
     return { ...options, cluster, vault };
