@@ -3,6 +3,7 @@
  * Both go by the policies, because a mount's description names only the newest folder.
  */
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import { ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { describedLayout, EARLIER_RULE, EARLIER_RULES, groupsMarkedIn } from '../access/marks.ts';
 import { FORMS } from '../access/options/names.ts';
 import { namesInVault, type SetupPlan } from '../access/plan.ts';
@@ -12,7 +13,7 @@ import { SHARED_FOLDER } from './granted.ts';
 import { pathOf, rulesIn } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
 import type { Situation } from './situation.ts';
-import { otherClusters, policyPath } from './vault-state.ts';
+import { assignedRolesIn, otherClusters, policyPath } from './vault-state.ts';
 
 /** Folders as `vault kv get` writes them, such as `secret/apps/{namespace}/`. */
 type Layout = string;
@@ -268,10 +269,22 @@ export function folderWarnings(situation: Situation, policy: string): string[] {
   ];
 }
 
-function closingAdvice({ run: { vaultCli } }: Situation, cluster: string): string[] {
-  const { ownFolder } = namesInVault(cluster);
+function closingAdvice({ plan, vault, run }: Situation, cluster: string): string[] {
+  const { vaultCli } = run;
+  const names = namesInVault(cluster);
+  const { ownFolder } = names;
+  const hasCopies =
+    assignedRolesIn(vault.policyNames, names).some(
+      (role) => ownerOfRole(role).kind === 'service-account',
+    ) ||
+    (cluster === plan.cluster.name && plan.grants?.some(({ serviceAccounts }) => serviceAccounts));
   return [
     `When no pod of ${cluster} needs its earlier folder any more, close it:`,
     `  ${vaultCli} policy read ${ownFolder} | sed -E '${EARLIER_RULES}d' | ${vaultCli} policy write ${ownFolder} -`,
+    ...(hasCopies
+      ? [
+          `Then apply the access file of ${cluster} again. Until then, its service accounts with grants can still read that folder.`,
+        ]
+      : []),
   ];
 }

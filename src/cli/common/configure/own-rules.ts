@@ -3,7 +3,14 @@
  * one. So even a rule that only allows can be a limit, and removing it, or moving the paths away from under it, would
  * open something.
  */
-import { DERIVED_MARKS, NO_ROLE_ID_MARK, POLICY_MARKER, SHARED_MARKS } from '../access/marks.ts';
+import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
+import {
+  DERIVED_MARKS,
+  EARLIER_RULE,
+  NO_ROLE_ID_MARK,
+  POLICY_MARKER,
+  SHARED_MARKS,
+} from '../access/marks.ts';
 import { noRoleIds } from '../access/policies.ts';
 import { withoutParsedValues } from '../access/role-creation.ts';
 import { difference } from './change.ts';
@@ -106,17 +113,20 @@ function rulesInForce({ names, vault }: Situation, name: string): string[] {
  * rules for the old paths should become. Returns the lines of a message if there are such rules.
  */
 export function rulesLeftBehind(situation: Situation, name: string, generated: string): string[] {
-  const { vault } = situation;
+  const { names, vault } = situation;
+  // The copies of the user's rules follow the user's own edits, so only what comes after them counts.
+  const withoutCopies = (policy = '') => policy.split(DERIVED_MARKS.end).at(-1);
   const pathsOf = (rules: string[]) => new Set(rules.map((rule) => `path "${pathOf(rule)}"`));
-  const before = pathsOf(rulesAboveMarker(vault.policies.get(name)));
-  const after = pathsOf(rulesIn(generated));
+  const before = pathsOf(rulesAboveMarker(withoutCopies(vault.policies.get(name))));
+  const after = pathsOf(rulesIn(withoutCopies(generated)));
   const [gone, come] = [[...before.difference(after)], [...after.difference(before)]];
   if (gone.length === 0 || come.length === 0) return [];
-  const leftBehind = policiesUsedWith(situation, name).flatMap((other) =>
-    overriding(rulesIn(textBelowMarker(vault.policies.get(other))), gone).map(
-      (rule) => `  ${other}: ${rule}`,
-    ),
-  );
+  const leftBehind = policiesUsedWith(situation, name).flatMap((other) => {
+    const below = textBelowMarker(vault.policies.get(other));
+    // An interrupted run may have added an earlier folder before it came to this policy.
+    const own = name === names.ownFolder ? below : below.replace(EARLIER_RULE, '');
+    return overriding(rulesIn(own), gone).map((rule) => `  ${other}: ${rule}`);
+  });
   if (leftBehind.length === 0) return [];
   return [
     `In the policy ${name}, this run would replace these paths:`,
@@ -127,9 +137,16 @@ export function rulesLeftBehind(situation: Situation, name: string, generated: s
 }
 
 function policiesUsedWith({ names, vault }: Situation, name: string): string[] {
-  if (name.startsWith(names.grantsPrefix)) return [name, names.ownFolder];
-  if (name !== names.ownFolder) return [name];
-  return [name, ...[...vault.policies.keys()].filter((one) => one.startsWith(names.grantsPrefix))];
+  const { grantsPrefix, ownFolder } = names;
+  const withGrants = [...vault.policies.keys()].filter((one) => one.startsWith(grantsPrefix));
+  if (name === ownFolder) return [name, ...withGrants];
+  if (!name.startsWith(grantsPrefix)) return [name];
+  // A service account's role also has the policy of its namespace.
+  const ofNamespace = (one: string) =>
+    grantsPrefix + namespaceOfRole(one.slice(grantsPrefix.length));
+  const together = (one: string) =>
+    one === name || one === ofNamespace(name) || ofNamespace(one) === name;
+  return [...withGrants.filter(together), ownFolder];
 }
 
 interface Pattern {
