@@ -15,6 +15,7 @@ import { type Planned, planChanges } from '../common/configure/plan-changes.ts';
 import { printable, Refusal, requireConsent } from '../common/configure/refusal.ts';
 import { commandLine, type RunFlags } from '../common/configure/situation.ts';
 import { changeWithHelm } from './change-with-helm.ts';
+import { futureRoles } from './future-roles.ts';
 import { Helm } from './helm.ts';
 import { type HelmFlags, previewRelease } from './install.ts';
 import { withCleanup } from './interruption.ts';
@@ -79,8 +80,8 @@ async function apply(
     lock.isHeld && (await unlockOwnRevision(client, { namespace, release, number }));
   const { release, managedBy } = await releaseToChange(helm, manager, command.skipHelm, unlock);
 
-  const thisRun = commandLine('kubernetes-vault', deps.args);
-  const run = { ...command, thisRun, vaultCli, client, triesConnection: release !== undefined };
+  const forAdvice = { thisRun: commandLine('kubernetes-vault', deps.args), vaultCli };
+  const run = { ...command, ...forAdvice, client, futureRoles, triesConnection: Boolean(release) };
   const planned = await planChanges(session, plan, run, directory);
   const installer = release && { helm, release, flags: command, client, clock, progress };
   const preview = installer && (await previewRelease(installer, planned));

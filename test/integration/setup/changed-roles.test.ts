@@ -82,3 +82,15 @@ test('the next run completes a move that was interrupted between two policies', 
     paths,
   );
 });
+
+test('a run says which tokens outlast a smaller or a removed group', async () => {
+  const cluster = new ClusterInVault(vault, 'less');
+  const file = (...namespaces: string[]) => ({
+    groups: [{ name: 'previews', namespaces, folder: 'less/previews' }],
+  });
+  await cluster.apply(file('pr-*', 'qa-*', 'demo'));
+  const smaller = file('pr-*', 'demo*');
+  assert.match(await cluster.apply(smaller), /keep the access of group_previews.*: qa-\*\n/);
+  assert.doesNotMatch(await cluster.apply(smaller), /keep the access/);
+  assert.match(await cluster.apply({}), /group_previews.*less-own-folder.* cleanup --cluster less/);
+});

@@ -77,7 +77,11 @@ export async function planChanges(
   refuseOtherClustersValues(first);
 
   const pods = await podsOfUnwantedRoles(first, run.client);
-  const plan = withEngines(withFormerServiceAccounts(first, pods), vault.engines, run.vaultCli);
+  const plan = withEngines(
+    await withFormerServiceAccounts(first, pods),
+    vault.engines,
+    run.vaultCli,
+  );
   const situation = { ...first, plan };
   refuseRolesOfFormerControllers(situation);
   await refuseLostLimits(situation, session);

@@ -11,7 +11,7 @@ import { groupOf } from '../../../shared/wire/access.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { isAssignedRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
+import { groupRole, isAssignedRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { assignedRoles } from '../access/assigned-roles.ts';
 import { FORMER_ACCOUNT_MARK } from '../access/marks.ts';
 import { namespaceFlaw } from '../access/options/rules.ts';
@@ -19,7 +19,7 @@ import type { SetupPlan } from '../access/plan.ts';
 import { NAMESPACE_CLAIM } from '../access/roles.ts';
 import type { Change } from './change.ts';
 import { listed, type Objection, Refusal } from './refusal.ts';
-import type { Situation } from './situation.ts';
+import { cleanupCommand, type Situation } from './situation.ts';
 import { assignedRolePaths, assignedRolesIn } from './vault-state.ts';
 
 /** The pods that have not ended, as `NAMESPACE/NAME`, by their roles. Undefined if the cluster can't be asked. */
@@ -55,18 +55,26 @@ export async function podsOfUnwantedRoles(
 
 /**
  * After its last grant, a service account's role stays with only the namespace's access, or running pods would lose that
- * too. The admission policy assigns the role until Helm has run, so only a later run can see that no pod has it.
+ * too. A later run deletes it, once no pod has it and no new pod would get it.
  */
-export function withFormerServiceAccounts(situation: Situation, pods: PodsByRole): SetupPlan {
-  const { plan, names, vault } = situation;
-  const formerServiceAccounts = unwantedRoles(situation).filter((role) => {
+export async function withFormerServiceAccounts(
+  situation: Situation,
+  pods: PodsByRole,
+): Promise<SetupPlan> {
+  const { plan, names, vault, run } = situation;
+  const former = unwantedRoles(situation).filter((role) => {
     const owner = ownerOfRole(role);
     if (owner.kind !== 'service-account' || namespaceFlaw(plan, owner.namespace)) return false;
-    const wasFormer = vault.policies.get(names.grantsPrefix + role)?.includes(FORMER_ACCOUNT_MARK);
-    const isUnused = wasFormer && pods !== undefined && !pods.has(role);
-    return !isUnused && vault.roles.has(`auth/${names.pods}/role/${role}`);
+    return vault.roles.has(`auth/${names.pods}/role/${role}`);
   });
-  return { ...plan, formerServiceAccounts };
+  const withoutPods = former.filter((role) => {
+    const wasFormer = vault.policies.get(names.grantsPrefix + role)?.includes(FORMER_ACCOUNT_MARK);
+    return wasFormer && pods !== undefined && !pods.has(role);
+  });
+  const future =
+    run.client && withoutPods.length > 0 ? await run.futureRoles?.(run.client, plan) : undefined;
+  const unused = withoutPods.filter((role) => future !== undefined && !future.has(role));
+  return { ...plan, formerServiceAccounts: former.filter((role) => !unused.includes(role)) };
 }
 
 export function roleDeletions(situation: Situation): Change[] {
@@ -102,17 +110,23 @@ function removedInUse(situation: Situation, pods: PodsByRole): string[][] {
   return unwantedRoles(situation)
     .filter((role) => pods?.has(role))
     .map((role) => [
-      `This run would delete the role ${role}. These pods have it, so they would lose their access at once, and their leases within a day:`,
+      `This run would delete the role ${role}. These pods have it, so they would lose its folder and grants at once, and their tokens and leases within a day:`,
       ...listed(pods?.get(role) ?? []),
       'Keep its entry in the access file until they are gone. Otherwise, delete them after this run, so that their replacements get a current role.',
     ]);
 }
 
-function takeovers({ plan, names, vault }: Situation): string[][] {
-  const before = assignedRolesIn(vault.policyNames, names).flatMap((role) => {
-    const login = vault.roles.get(`auth/${names.accounts}/role/${role}`);
-    return elements(fields(login?.['bound_claims'])[NAMESPACE_CLAIM]).map(String);
-  });
+/** The names and patterns of the namespaces that Vault admits to a group's role before the run. */
+function admittedTo({ names, vault }: Situation, role: string): string[] {
+  const login = vault.roles.get(`auth/${names.accounts}/role/${role}`);
+  return elements(fields(login?.['bound_claims'])[NAMESPACE_CLAIM]).map(String);
+}
+
+function takeovers(situation: Situation): string[][] {
+  const { plan, names, vault } = situation;
+  const before = assignedRolesIn(vault.policyNames, names).flatMap((role) =>
+    admittedTo(situation, role),
+  );
   const withRoles = new Set(
     vault.namespaceRoles
       .map(ownerOfRole)
@@ -136,7 +150,27 @@ function takeovers({ plan, names, vault }: Situation): string[][] {
   });
 }
 
-export function roleNotes({ plan, names, vault }: Situation): string[] {
+/** Vault checks a namespace only at the login, and a token keeps its policies when its role is deleted. */
+function remainingTokens(situation: Situation): string[] {
+  const { plan, names, run } = situation;
+  const ofSmallerGroups = (plan.groups ?? []).flatMap(({ name, namespaces }) => {
+    const dropped = admittedTo(situation, groupRole(name)).filter(
+      (one) => !namespaces.some((pattern) => prefixCovers(pattern, one)),
+    );
+    return dropped.length === 0
+      ? []
+      : `Running pods keep the access of ${groupRole(name)} until you delete them, also in namespaces that have left the group. Look for them in: ${dropped.join(', ')}`;
+  });
+  const deleted = unwantedRoles(situation).filter((role) => ownerOfRole(role).kind === 'group');
+  if (deleted.length === 0) return ofSmallerGroups;
+  return [
+    ...ofSmallerGroups,
+    `The tokens of ${deleted.join(', ')} keep their leases, and the '*' grants of ${names.ownFolder}, for up to a day. To revoke them now, run: ${cleanupCommand(plan, run)}`,
+  ];
+}
+
+export function roleNotes(situation: Situation): string[] {
+  const { plan, names, vault } = situation;
   const all = assignedRoles(plan).filter(({ kind }) => kind === 'service-account');
   const created = all.filter(({ role }) => !vault.roles.has(`auth/${names.pods}/role/${role}`));
   const former = plan.formerServiceAccounts ?? [];
@@ -150,6 +184,7 @@ export function roleNotes({ plan, names, vault }: Situation): string[] {
     restarted.length > 0 &&
       `Only new pods of these service accounts get their grants, so restart the running ones: ${restarted.join(', ')}`,
     former.length > 0 &&
-      `These roles now have only their namespaces' access. Once no pod has them, apply deletes them: ${former.join(', ')}`,
+      `These roles now have only their namespaces' access. Once no pod or workload has them, apply deletes them: ${former.join(', ')}`,
+    ...remainingTokens(situation),
   ].filter((note) => note !== false);
 }

@@ -1,7 +1,6 @@
 /** The roles. One that exists keeps its role_id, its limits, and whatever else the user has added. */
 import { isDeepStrictEqual } from 'node:util';
 import { elements, type Fields, fields } from '../../../shared/base/json.ts';
-import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { groupOf } from '../../../shared/wire/access.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
 import { isAssignedRole, ownerOfRole, TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
@@ -11,11 +10,11 @@ import type { Change } from './change.ts';
 import { disinheritedPolicies, inheritedLimits, inheritedPolicies } from './inheritance.ts';
 import { textBelowMarker } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
-import { refuseToUndo, type Situation } from './situation.ts';
+import { cleanupCommand, refuseToUndo, type Situation } from './situation.ts';
 
 /** The list of namespaces guards only the fetching of a role_id, so it doesn't stop a namespace that already has tokens. */
 export function refuseUnlistedRoles({ plan, vault, run }: Situation): void {
-  const { namespaces = ['*'], groups = [], cluster } = plan;
+  const { namespaces = ['*'], groups = [] } = plan;
   const unlisted = [
     ...new Set(vault.namespaceRoles.flatMap((role) => ownerOfRole(role).namespace ?? [])),
   ]
@@ -23,13 +22,10 @@ export function refuseUnlistedRoles({ plan, vault, run }: Situation): void {
     .filter((name) => !namespaces.some((pattern) => prefixCovers(pattern, name)))
     .join(' ');
   if (unlisted === '') return;
-  // The user's shell may be set up for another Vault or cluster, in which these namespaces are in use.
-  const program = run.vaultCli.replace(/\w+$/, 'kubernetes-vault');
-  const target = `--cluster ${cluster.name}${choiceFlags(cluster.choice ?? {})}`;
   throw new Refusal(
     `These namespaces have roles in Vault, but are not listed: ${unlisted}`,
     'Add them to "namespaces". Or stop their pods, and then remove their roles and tokens:',
-    `  ${program} cleanup ${unlisted} --include-custom-roles ${target}`,
+    `  ${cleanupCommand(plan, run, unlisted, '--include-custom-roles')}`,
   );
 }
 

@@ -1,6 +1,7 @@
 import type { Fields } from '../../../shared/base/json.ts';
 import { quoted } from '../../../shared/base/shell-quote.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import type { namesInVault, SetupPlan } from '../access/plan.ts';
 import { type AsGiven, Refusal } from './refusal.ts';
 import type { ValuesFiles } from './values-files.ts';
@@ -25,6 +26,11 @@ export interface Run extends RunFlags {
   readonly triesConnection?: boolean;
   /** A script has no access to the cluster. */
   readonly client?: KubeClient;
+  /** Asks the cluster for the roles that new pods would get. The answer is undefined if it can't tell. */
+  readonly futureRoles?: (
+    client: KubeClient,
+    plan: SetupPlan,
+  ) => Promise<ReadonlySet<string> | undefined>;
 }
 
 /** Everything that the changes are planned from. */
@@ -42,6 +48,13 @@ export function commandLine(start: string, args: readonly string[]): string {
   return [start, ...words.map((word) => (/^[\w@+=:,./-]+$/.test(word) ? word : quoted(word)))].join(
     ' ',
   );
+}
+
+/** The user's shell may be set up for another Vault or cluster, so this command names both. */
+export function cleanupCommand({ cluster }: SetupPlan, run: Run, ...args: string[]): string {
+  const program = run.vaultCli.replace(/\w+$/, 'kubernetes-vault');
+  const target = `--cluster ${cluster.name}${choiceFlags(cluster.choice ?? {})}`;
+  return [program, 'cleanup', ...args, target].join(' ');
 }
 
 /** A shell command that writes to a path of Vault, indented for a message. */
