@@ -403,11 +403,13 @@ test('it searches every layout and both versions of KV, and leaves what a namesp
   const others = [
     'team/kv/web/dev/db',
     'team/kv/web/production',
+    'team/kv/web.example.com/prod/tls',
     'team/kv/busy/prod',
     'secret/data/old/web-eu-db',
   ];
   for (const path of [...own, ...others]) await write(path, { data: { value: 'hunter2' } });
   assert.match(await cleanup(`web ${DESTROY}`), /may not list team\/kv\/.*exit 1$/s);
+  await logIn(vault, 'web.api');
   assert.match(await cleanup(`web ${DESTROY}`, asRoot), /web-eu-db \(kept.*exit 1$/s);
   await assertGone(...own);
   await assertKept(...others);

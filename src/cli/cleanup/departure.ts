@@ -25,14 +25,15 @@ interface Choice {
 export async function removeTeam(command: CleanupCommand, run: Run): Promise<boolean> {
   const { namespaces, ignoreReaders = [], dryRun } = command;
   const { cleanup, print } = run;
-  const search = () => findInheritance(cleanup, namespaces, ignoreReaders);
   const names = namespaces.join(', ');
   const scope = `${names} in the cluster ${cleanup.installation.name}`;
   // A dry run helps to plan a departure while the team's apps still run.
   if (!dryRun) refuseNamespacesInUse(namespaces, (await cleanup.findUsage()).inUse);
   await requireAll(cleanup.vault, FOR_THE_SEARCH);
 
-  let found = await search();
+  let found = await findInheritance(cleanup, namespaces, ignoreReaders);
+  const roles = found.contents.roles.map(({ role }) => role);
+  const search = () => findInheritance(cleanup, namespaces, ignoreReaders, roles);
   const paragraphs = listing(found);
   const custom = await cleanup.inventory.customRoles(found.contents.roles, found.contents.aliases);
   if (custom.length > 0) paragraphs.push(customRoleList(custom));

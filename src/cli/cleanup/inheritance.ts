@@ -49,11 +49,15 @@ export function isShared({ knowsAllReaders }: Inheritance, { readers, holders }:
   return !knowsAllReaders || readers.length + holders.length > 0;
 }
 
-/** @param ignored the policies whose holders don't count as readers */
+/**
+ * @param ignored the policies whose holders don't count as readers
+ * @param earlierRoles the roles that an earlier search of this run has found, and that may be gone by now
+ */
 export async function findInheritance(
   { vault, installation, inventory }: Cleanup,
   namespaces: readonly string[],
   ignored: readonly string[],
+  earlierRoles: readonly string[] = [],
 ): Promise<Inheritance> {
   await vault.catchUp();
   const survey = new Survey(vault);
@@ -71,7 +75,8 @@ export async function findInheritance(
   const knowsAllReaders = survey.gaps.size === 0;
 
   const folderRules = policies.find(({ name }) => name === installation.ownFolder)?.rules ?? [];
-  const own = new OwnPaths(namespaces, engines, folderRules, installation.podsAccessor);
+  const ownRoles = [...earlierRoles, ...contents.roles.map(({ role }) => role)];
+  const own = new OwnPaths(namespaces, ownRoles, engines, folderRules, installation.podsAccessor);
   if (own.patterns.length === 0)
     survey.gaps.add(
       `The folders are unknown, because no rule for them was found in the policy ${installation.ownFolder}. If they are missing, apply the access file again.`,

@@ -53,10 +53,13 @@ export class OwnPaths {
   /** Each has the mark for a role's name. */
   readonly patterns: readonly string[];
   readonly namespaces: readonly string[];
+  readonly #roles: ReadonlySet<string>;
   readonly #engines: Engines;
 
+  /** @param roles the namespaces' roles in Vault */
   constructor(
     namespaces: readonly string[],
+    roles: readonly string[],
     engines: Engines,
     folderRules: readonly Access[],
     podsAccessor: string,
@@ -68,6 +71,7 @@ export class OwnPaths {
       .map(({ pattern }) => valuePath(engines, pattern));
     this.patterns = [...new Set(patterns)];
     this.namespaces = namespaces;
+    this.#roles = new Set([...namespaces, ...roles]);
     this.#engines = engines;
   }
 
@@ -87,7 +91,7 @@ export class OwnPaths {
     const depth = folder.split('/').length;
     if (depth >= parts.length) return this.#reaches(pattern, `${folder}/`);
     const start = parts.slice(0, depth).join('/');
-    return start.includes(NAME) ? this.#reaches(start, folder) : covers(start, folder);
+    return start.includes(NAME) ? this.#reaches(pattern, folder, start) : covers(start, folder);
   }
 
   /** The pattern as it applies to each of the namespaces. */
@@ -95,8 +99,20 @@ export class OwnPaths {
     return this.namespaces.map((name) => pattern.replaceAll(NAME, name));
   }
 
-  #reaches(pattern: string, path: string): boolean {
-    return namesReaching(pattern, path).some((role) => this.ownsRole(role));
+  /** @param part the beginning of the pattern, if only that has to cover the path */
+  #reaches(pattern: string, path: string, part = pattern): boolean {
+    // Among other folders, shop.example.com/ belongs to shop only if there is a role of that name.
+    const isOwn = (role: string) =>
+      this.#roles.has(role) || (this.#hasOnlyRoles(pattern) && this.ownsRole(role));
+    return namesReaching(part, path).some(isOwn);
+  }
+
+  /** Whether the pattern is that of a layout without the placeholder, such as `apps`, which is reserved for the roles' folders. */
+  #hasOnlyRoles(pattern: string): boolean {
+    const parent = fixedStart(pattern);
+    const isEngine = this.#engines.has(parent.replace(/\/data$/, ''));
+    const hasPlaceholder = this.patterns.includes(`${parent}/${NAME}`);
+    return pattern === `${parent}/${NAME}/*` && !isEngine && !hasPlaceholder;
   }
 }
 
