@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { encodeFailure, InitError } from '../../../src/shared/wire/termination.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { idle } from '../../support/installation/image.ts';
 import type { PodWish } from '../../support/installation/installation.ts';
@@ -153,6 +154,31 @@ test('a listed namespace gets its role, and another is told how to get one', asy
   await untilEvent('unlisted', 'VaultSecretFailed', remedy);
   assert.match(leader.log.join(''), remedy);
   assert.match((await leader.status()).waiting.groups[0]?.remedy ?? '', remedy);
+});
+
+// Proves: namespaceRoles.groups namespaceRoles.groups[0].name namespaceRoles.groups[0].namespaces
+test("a group's namespace gets the group's role, although it isn't listed", async () => {
+  await vault.request('POST', 'sys/auth/assigned', { type: 'approle' });
+  await vault.request('POST', 'auth/assigned/role/group_previews', { token_period: '1h' });
+  const groups = [{ name: 'previews', namespaces: ['sh*'], folder: 'kv/previews' }];
+  const namespaceRoles = { mount: 'assigned', namespaces: ['billing'], groups, reversePort: 0 };
+  await using _leader = await localLeader(home, { namespaceRoles });
+  const { push } = await pushedPod({ but: (pod) => pod.withAssignedRole('group_previews') });
+  assert.equal(push.role, 'group_previews');
+});
+
+// Proves: namespaceRoles.grants[0].serviceAccounts
+test("a denied pod is told if the path is another service account's", async () => {
+  const paths = { read: ['kv/private/ledger'], write: [] };
+  const grants = [{ namespaces: ['shop'], serviceAccounts: ['ledger'], ...paths }];
+  await using _leader = await localLeader(home, {
+    namespaceRoles: { mount: 'teams', grants, reversePort: 0 },
+  });
+  const denial = { text: 'denied', grant: { namespace: 'shop', ...paths } };
+  const failure = encodeFailure(new InitError('secret-denied', denial));
+  const pod = aPod({ namespace: 'shop', name: 'neighbour' }).annotated('shop').withNamespaceRole();
+  await create(pod.withInitEnded(1, failure).build());
+  await untilEvent('neighbour', 'VaultSecretFailed', /only to other service accounts/);
 });
 
 test("the controllers' own namespace gets no role", async () => {

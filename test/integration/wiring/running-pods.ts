@@ -197,6 +197,25 @@ for (const mount of ['apps', 'teams']) {
   });
 }
 
+// Proves: namespaceRoles.groups[0].folder namespaceRoles.groups[0].read namespaceRoles.groups[0].write
+test("a group's folder and paths are polled, instead of the namespace's folder", async () => {
+  const paths = { folder: 'kv/group', read: ['kv/read/db'], write: ['kv/write/db'] };
+  const groups = [{ name: 'previews', namespaces: ['shop'], ...paths }];
+  await using _leader = await localLeader(home, {
+    rollouts: { enabled: true, interval: '6s' },
+    namespaceRoles: { mount: 'teams', folder: 'kv/own', groups, reversePort: 0 },
+  });
+  const granted = ['group/db', 'read/db', 'write/db'];
+  const names = [...granted, 'own/shop/db'];
+  const versions = names.map((name) => ({ mount: 'kv/', name, isOptional: true, ...NO_VERSION }));
+  await deploy(reporting({ versions }));
+  await advanceSeconds(15);
+  const polled = vaultProxy
+    .callsTo(/^kv\/metadata/)
+    .map(({ url }) => url.replace('/v1/kv/metadata/', ''));
+  assert.deepEqual(new Set(polled), new Set(granted));
+});
+
 // Proves: rollouts.enabled rollouts.interval
 // Proves: rollouts.paths rollouts.paths[0].namespaces rollouts.paths[0].prefixes namespaceRoles.folder
 // Proves: namespaceRoles.grants namespaceRoles.grants[0].namespaces namespaceRoles.grants[0].read
