@@ -12,7 +12,8 @@ namespaceRoles:
   mount: prod-pods
   policy: prod-own-folder
   folder: kv/{namespace}/prod
-  grants: [{ namespaces: [shop], read: [kv/shared/mail, 'kv/payments/*'], write: [pki/issue/shop] }]
+  grants: [{ namespaces: [shop], serviceAccounts: [ledger], read: [kv/shared/mail, 'kv/payments/*'], write: [pki/issue/shop] }]
+  groups: [{ name: previews, namespaces: ['pr-*'], folder: kv/previews, read: [kv/sandbox], write: [pki/issue/preview] }]
   managedBy: terraform
   reversePort: 28201
   loginMount: prod-accounts
