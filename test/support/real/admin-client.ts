@@ -2,7 +2,8 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 
-const timeoutMs = 30_000;
+/** As long as the API server itself allows a request. It takes seconds for a huge pod, and far longer on a busy machine. */
+const timeoutMs = 60_000;
 
 /** A request without a 2xx answer. */
 export class RequestFailed extends Error {
