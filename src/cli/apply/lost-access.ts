@@ -18,7 +18,7 @@ import { rulesAboveMarker, rulesBetween } from '../common/configure/policy-text.
 import { listed, type Objection } from '../common/configure/refusal.ts';
 import type { Situation } from '../common/configure/situation.ts';
 import { ourContainer } from '../common/model/our-container.ts';
-import { annotationsOf } from '../common/model/workloads.ts';
+import { annotationsOf, serviceAccountOf } from '../common/model/workloads.ts';
 import { type Cluster, readCluster } from '../common/readers/cluster.ts';
 import {
   asksAgent,
@@ -135,7 +135,7 @@ function clientsOf({ names, files }: Situation): (reader: Reader) => Client | un
   const watched = scopeOf(files.own?.values['watchNamespace'] ?? '*');
   const isWatched = new Map<string, boolean>();
   return ({ pod, owner: { namespace }, isTemplate }) => {
-    const identity = { namespace, serviceAccount: pod.spec?.serviceAccountName || 'default' };
+    const identity = { namespace, serviceAccount: serviceAccountOf(pod) };
     const annotations = annotationsOf(pod);
     const named = annotations[ANNOTATION.approle]?.toLowerCase();
     const container = ourContainer(pod);

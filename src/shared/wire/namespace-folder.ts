@@ -35,3 +35,9 @@ export function namespaceFolder(layout: string, namespace: string): string {
     ? layout.replace(NAMESPACE_PLACEHOLDER, () => namespace)
     : `${layout}/${namespace}`;
 }
+
+/** Returns the part of a path at which the layout has the namespace's name, or undefined if the path is shorter. */
+export function partForNamespace(layout: string, path: string): string | undefined {
+  const parts = namespaceFolder(layout, NAMESPACE_PLACEHOLDER).split('/');
+  return path.split('/')[parts.indexOf(NAMESPACE_PLACEHOLDER)];
+}

@@ -8,7 +8,7 @@ import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
 import { decodePod, NOT_ENDED } from '../../../shared/kube/pod-facts.ts';
 import { groupOf } from '../../../shared/wire/access.ts';
-import { prefixCovers } from '../../../shared/wire/grant.ts';
+import { covers } from '../../../shared/wire/grant.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { groupRole, isAssignedRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
@@ -87,9 +87,7 @@ export function roleDeletions(situation: Situation): Change[] {
 export function refuseRolesOfFormerControllers({ plan }: Situation): void {
   for (const namespace of plan.formerNamespaces ?? []) {
     const assigned = assignedRoles(plan).find((one) =>
-      one.kind === 'group'
-        ? groupOf([{ ...one, read: [], write: [] }], namespace)
-        : one.namespace === namespace,
+      one.kind === 'group' ? covers(one.namespaces, namespace) : one.namespace === namespace,
     );
     if (assigned === undefined) continue;
     throw new Refusal(
@@ -132,9 +130,7 @@ function takeovers(situation: Situation): string[][] {
       .map(ownerOfRole)
       .flatMap(({ kind, namespace }) => (kind === 'app' ? [] : (namespace ?? []))),
   );
-  const notYetInGroup = [...withRoles].filter(
-    (namespace) => !before.some((pattern) => prefixCovers(pattern, namespace)),
-  );
+  const notYetInGroup = [...withRoles].filter((namespace) => !covers(before, namespace));
   const byGroup = Map.groupBy(notYetInGroup, (namespace) => groupOf(plan.groups ?? [], namespace));
   return [...byGroup].flatMap(([group, namespaces]) => {
     if (group === undefined) return [];
@@ -155,7 +151,7 @@ function remainingTokens(situation: Situation): string[] {
   const { plan, names, run } = situation;
   const ofSmallerGroups = (plan.groups ?? []).flatMap(({ name, namespaces }) => {
     const dropped = admittedTo(situation, groupRole(name)).filter(
-      (one) => !namespaces.some((pattern) => prefixCovers(pattern, one)),
+      (one) => !covers(namespaces, one),
     );
     return dropped.length === 0
       ? []

@@ -5,6 +5,7 @@ import { prefixCovers } from '../../../../shared/wire/grant.ts';
 import {
   NAMESPACE_PLACEHOLDER,
   namespaceFolder,
+  partForNamespace,
 } from '../../../../shared/wire/namespace-folder.ts';
 import { FORMS } from './names.ts';
 import type { Contradiction, SetupOptions } from './options.ts';
@@ -79,10 +80,7 @@ function folderFlaw(
 /** The namespace whose folder is inside or around `folder`. The placeholder stands for all of them. */
 function ownerOfFolder(options: SetupOptions, folder: string): string | undefined {
   const { namespaces = ['*'], groups = [] } = options;
-  const at = namespaceFolder(options.folder, NAMESPACE_PLACEHOLDER)
-    .split('/')
-    .indexOf(NAMESPACE_PLACEHOLDER);
-  const owner = folder.split('/')[at] ?? NAMESPACE_PLACEHOLDER;
+  const owner = partForNamespace(options.folder, folder) ?? NAMESPACE_PLACEHOLDER;
   const theirs = namespaceFolder(options.folder, owner);
   if (!contains(folder, theirs) && !contains(theirs, folder)) return undefined;
   if (owner === NAMESPACE_PLACEHOLDER) return owner;

@@ -11,7 +11,7 @@ import {
   namespaceOfDatabaseRole,
   ownServiceAccount,
 } from '../../grant.ts';
-import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../namespace-folder.ts';
+import { namespaceFolder, partForNamespace } from '../../namespace-folder.ts';
 import { ownerOfRole } from '../../role-name.ts';
 import { accessIn, type KnownSetup, setUpAgain } from '../../setup-remedy.ts';
 import { describeOutdatedRole, RECREATE_FOR_ROLE } from '../outdated-role.ts';
@@ -104,9 +104,6 @@ function isPrivate(path: string, { grants, groups }: Access): boolean {
 
 /** Returns the namespace whose folder would hold the path, whether or not there is such a namespace. */
 function namespaceInPath(path: string, layout: string): string | undefined {
-  const position = namespaceFolder(layout, NAMESPACE_PLACEHOLDER)
-    .split('/')
-    .indexOf(NAMESPACE_PLACEHOLDER);
-  const namespace = path.split('/')[position] ?? '';
+  const namespace = partForNamespace(layout, path) ?? '';
   return path.startsWith(`${namespaceFolder(layout, namespace)}/`) ? namespace : undefined;
 }
