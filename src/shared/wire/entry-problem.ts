@@ -17,6 +17,8 @@ export interface EntryDetails {
   readonly field?: string | undefined;
   /** The API server has answered that the Secret doesn't exist. */
   readonly isAbsent?: true | undefined;
+  /** The entry is the VaultSecret named `key`. The writer puts the details into its status, and writes its Events. */
+  readonly isObject?: true | undefined;
 }
 
 /** Such a problem can't be reported in the Secret's namespace, so the writer's summary keeps it apart from others. */
@@ -44,7 +46,7 @@ export function commonDetails(
 /** A pod can send anything, so invalid details are skipped. So is an unknown cause, which a newer writer may send. */
 export function parseEntryDetails(json: unknown): EntryDetails | undefined {
   if (typeof json !== 'object' || json === null) return undefined;
-  const { key, dataKey, field, cause: sent, isAbsent } = fields(json);
+  const { key, dataKey, field, cause: sent, isAbsent, isObject } = fields(json);
   const cause = ENTRY_CAUSES.find((known) => known === sent);
   return {
     ...(isKey(key) && { key }),
@@ -52,6 +54,7 @@ export function parseEntryDetails(json: unknown): EntryDetails | undefined {
     ...(isKey(dataKey) && { dataKey }),
     ...(isKey(field) && { field }),
     ...(isAbsent === true && { isAbsent }),
+    ...(isObject === true && { isObject }),
   };
 }
 

@@ -102,7 +102,8 @@ export function fitProblems(problems: readonly SecretProblem[]): SecretProblem[]
 }
 
 function fitEntry(entry: EntryDetails, bytes: number): EntryDetails {
-  return jsonBytes(entry) <= bytes ? entry : { cause: entry.cause, isAbsent: entry.isAbsent };
+  const { cause, isAbsent, isObject } = entry;
+  return jsonBytes(entry) <= bytes ? entry : { cause, isAbsent, ...(isObject && { isObject }) };
 }
 
 function jsonBytes(value: object | string): number {
