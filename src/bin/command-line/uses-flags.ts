@@ -24,7 +24,7 @@ export function addUses(program: Command, choose: (options: UsesCommand) => void
 }
 
 const NOTES = `
-The view ClusterRole is sufficient, but finding a shared writer's Secrets with -n requires edit.
+The view ClusterRole is sufficient, but with -n, finding Secrets that are written from another namespace requires edit.
 The command reads only the metadata of Secrets, and doesn't connect to Vault.
 
 Examples:

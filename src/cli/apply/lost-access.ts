@@ -8,6 +8,7 @@ import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { prefixCovers } from '../../shared/wire/grant.ts';
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { isAssignedRole, ownerOfRole } from '../../shared/wire/role-name.ts';
+import { VAULT_SECRET } from '../../shared/wire/vault-secret.ts';
 import { DERIVED_MARKS, FORMER_ACCOUNT_MARK } from '../common/access/marks.ts';
 import { ANY_NAME } from '../common/access/policy-matching.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
@@ -20,6 +21,7 @@ import type { Situation } from '../common/configure/situation.ts';
 import { ourContainer } from '../common/model/our-container.ts';
 import { annotationsOf, serviceAccountOf } from '../common/model/workloads.ts';
 import { type Cluster, readCluster } from '../common/readers/cluster.ts';
+import { isClusterWriter } from '../common/readers/cluster-writer.ts';
 import {
   asksAgent,
   settingOf,
@@ -134,8 +136,11 @@ function usersIn(cluster: Cluster, situation: Situation): User[] {
 function clientsOf({ names, files }: Situation): (reader: Reader) => Client | undefined {
   const watched = scopeOf(files.own?.values['watchNamespace'] ?? '*');
   const isWatched = new Map<string, boolean>();
-  return ({ pod, owner: { namespace }, isTemplate }) => {
-    const identity = { namespace, serviceAccount: serviceAccountOf(pod) };
+  return ({ pod, owner: { namespace, kind }, isTemplate }) => {
+    // The cluster's writer reads the access file's `secrets` with a role of its own, and a VaultSecret as its namespace.
+    if (isClusterWriter(pod)) return undefined;
+    const serviceAccount = kind === VAULT_SECRET.kind ? undefined : serviceAccountOf(pod);
+    const identity = { namespace, serviceAccount };
     const annotations = annotationsOf(pod);
     const named = annotations[ANNOTATION.approle]?.toLowerCase();
     const container = ourContainer(pod);

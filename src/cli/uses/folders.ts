@@ -52,6 +52,8 @@ export function homesOf(
     const own = shownBy(app);
     if (own !== undefined) return own;
     const { namespace } = app.owner;
+    // Only a group's home spells out its folder, which is all that a VaultSecret needs.
+    if (app.folder !== undefined) return { group: { name: namespace, folder: app.folder } };
     const installed = settingsIn(namespace);
     const neighbors = near.get(namespace);
     const group = installed ? groupOf(installed.groups, namespace) : neighbors?.group;

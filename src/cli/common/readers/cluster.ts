@@ -6,9 +6,11 @@ import type { Owner } from '../../../shared/kube/owner.ts';
 import { findBlockingSetting, isExempt } from '../../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../../shared/kube/workloads/kinds.ts';
 import type { KubeObject, Pod } from '../../../shared/wire/kubernetes.ts';
+import { VAULT_SECRET, type VaultSecret } from '../../../shared/wire/vault-secret.ts';
 import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../model/kinds.ts';
 import { configMapsIn, type PodModel } from '../model/pod-model.ts';
 import { workloadsIn } from '../model/workloads.ts';
+import { isClusterWriter, listVaultSecrets, writerConfigMapsOf } from './cluster-writer.ts';
 import { listRealSecrets, type RealSecret } from './real-secrets.ts';
 
 /** A pod that has not ended, or the pod template of a workload. */
@@ -24,6 +26,8 @@ type ServiceAccount = KubeObject & Pick<NonNullable<Pod['spec']>, 'imagePullSecr
 
 export interface Cluster {
   readonly apps: readonly App[];
+  /** Undefined if the caller may not list them. Their Secrets then stand in for them. */
+  readonly vaultSecrets?: readonly VaultSecret[] | undefined;
   readonly secrets: readonly RealSecret[];
   /** Why `secrets` is empty. The search goes on without them, because `view` must be sufficient for it. */
   readonly secretsError: KubeError | undefined;
@@ -55,18 +59,26 @@ export async function readCluster(
     }
   }
   let secretsError: KubeError | undefined;
+  const vaultSecrets = await listVaultSecrets(client, namespace || undefined);
   const [secrets, accounts, ...lists] = await Promise.all([
-    listRealSecrets(client, namespace || undefined).catch((error: unknown) => {
-      secretsError = asKubeError(error);
-      return [];
-    }),
+    listRealSecrets(client, namespace || undefined, vaultSecrets !== undefined).catch(
+      (error: unknown) => {
+        secretsError = asKubeError(error);
+        return [];
+      },
+    ),
     list<ServiceAccount>({ apiVersion: 'v1', kind: 'ServiceAccount' }),
     ...BUILT_IN_KINDS.map((kind) => list(kind)),
   ]);
   const found = appsAmong(lists.flat(), new Map(accounts.map((one) => [keyOf(one), one])));
+  // Without a writer, the ClusterRole `view` doesn't include the kind, and there is nothing to miss.
+  if (vaultSecrets === undefined && found.some(({ pod }) => isClusterWriter(pod)))
+    forbidden.push(VAULT_SECRET.plural);
   const needed = new Set(
     found.flatMap(({ pod, owner }) =>
-      configMapsOf(pod).map((name) => `${owner.namespace}/${name}`),
+      [...configMapsOf(pod), ...writerConfigMapsOf(pod)].map(
+        (name) => `${owner.namespace}/${name}`,
+      ),
     ),
   );
   const configMaps = await list({ apiVersion: 'v1', kind: 'ConfigMap' }, (one) =>
@@ -78,7 +90,7 @@ export async function readCluster(
     ...app,
     configMaps: byNamespace.get(app.owner.namespace) ?? new Map(),
   }));
-  return { apps, secrets, secretsError, forbidden: forbidden.sort() };
+  return { apps, vaultSecrets, secrets, secretsError, forbidden: forbidden.sort() };
 }
 
 function keyOf({ metadata }: KubeObject): string {

@@ -6,11 +6,14 @@
 import { join } from 'node:path/posix';
 import { agentRootOf } from '../../../pod/secrets/plan/agent-files.ts';
 import type { SecretPlan } from '../../../pod/secrets/plan/plan.ts';
+import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import {
   isSecretName,
   parseReferences,
   type References,
 } from '../../../pod/secrets/plan/references.ts';
+import { inFolder, type SecretRequest } from '../../../pod/secrets/read/request.ts';
+import { possibleRequests } from '../../../pod/secrets/template/named-fields.ts';
 import { ExpansionLimit } from '../../../shared/base/expansion-limit.ts';
 import { type Environment, parseBoolean } from '../../../shared/base/user-text.ts';
 import { allContainers } from '../../../shared/kube/containers.ts';
@@ -122,6 +125,15 @@ export function planApp(app: App, named: readonly NamedSecret[], home: Home): Se
     (key) => !key.startsWith(AGENT) || asksAgent(app.pod),
   );
   return planPod(app, { environment, annotations, templates, mounts });
+}
+
+/** Has undefined for a path that a template computes. */
+export function requestsIn({ source }: PlannedFile): (SecretRequest | undefined)[] {
+  if (source.kind === 'volume') return source.files.flatMap(requestsIn);
+  if (source.kind === 'variables') return source.variables.flatMap(requestsIn);
+  if (source.kind === 'secret') return [source.request];
+  const { nodes, folder } = source.template;
+  return possibleRequests(nodes).map((one) => one && inFolder(one, folder));
 }
 
 /** The variables of our container, expanded as by the kubelet. */

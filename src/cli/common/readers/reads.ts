@@ -1,20 +1,11 @@
 /** Finds the paths that an app reads, by itself or through a real Secret, and how a change reaches it. */
 import { basename } from 'node:path/posix';
 import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
-import {
-  inFolder,
-  namesVersion,
-  requestFor,
-  type SecretRequest,
-} from '../../../pod/secrets/read/request.ts';
-import { possibleRequests } from '../../../pod/secrets/template/named-fields.ts';
+import { namesVersion, type SecretRequest } from '../../../pod/secrets/read/request.ts';
 import { parseBoolean } from '../../../shared/base/user-text.ts';
 import { allContainers } from '../../../shared/kube/containers.ts';
 import { ANNOTATION, annotationsAskingFor } from '../../../shared/wire/annotations.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
-import { type Entry, LIST_KEY } from '../../../writer/list.ts';
-import { inOwnNamespace } from '../../../writer/restored-entry.ts';
-import { parseSources } from '../../../writer/sources.ts';
 import { restoreReferences } from '../admission/restore-references.ts';
 import { ourContainer } from '../model/our-container.ts';
 import { annotationsOf } from '../model/workloads.ts';
@@ -22,16 +13,16 @@ import type { App, Cluster } from './cluster.ts';
 import {
   AGENT,
   asksAgent,
-  folderAt,
   type Home,
   hasSubPath,
   type NamedSecret,
   planApp,
   referencesOf,
+  requestsIn,
   secretsNamedBy,
   settingOf,
 } from './plan-app.ts';
-import type { RealSecret } from './real-secrets.ts';
+import { findWritten, type Written } from './written.ts';
 
 export interface Read {
   /** Undefined if the path is unknown, as when a template computes it. */
@@ -46,89 +37,31 @@ export interface Read {
   readonly change: 'in-place' | 'rollout' | 'restart' | 'new-pod' | 'release' | 'never';
 }
 
-/** An app, or a real Secret that stands in for a writer that wasn't found. */
-export type Reader = Pick<App, 'owner' | 'pod' | 'isTemplate'>;
-
-interface ReadsDeps {
-  readonly cluster: Cluster;
-  readonly homeOf: (app: App) => Home;
-  readonly unresolved: (app: App, why: string) => void;
+/** An app, a VaultSecret, or a real Secret that stands in for a writer that wasn't found. */
+export interface Reader extends Pick<App, 'owner' | 'pod' | 'isTemplate'> {
+  /** What `./` means for a VaultSecret, if its Secret shows that. */
+  readonly folder?: string | undefined;
 }
 
-/** A request from which a real Secret is made. */
-interface Written extends Pick<Read, 'request' | 'problem'> {
-  /** `NAMESPACE/NAME`. */
-  readonly secret: string;
-  /** Undefined if the request may fill any key. */
-  readonly key?: string | undefined;
+export interface ReadsDeps {
+  readonly cluster: Cluster;
+  readonly homeOf: (reader: Reader) => Home;
+  readonly unresolved: (reader: Reader, why: string) => void;
 }
 
 const LOGIN_ANNOTATIONS = annotationsAskingFor('login');
 
 /** Changes the pods: they get back the references to Secrets that the admission policy has rewritten. */
 export function findReads(deps: ReadsDeps): (readonly [Reader, Read[]])[] {
-  const apps = deps.cluster.apps.map((app) => ({ app, written: writtenBy(app, deps) }));
-  // An entry tells more than a Secret's annotation: the keys, the versions, and the paths in every branch of a template.
-  const inEntries = new Set(
-    apps.flatMap(({ written = [] }) => written.map(({ secret }) => secret)),
-  );
-  const others = deps.cluster.secrets
-    .filter(({ namespace, name }) => !inEntries.has(`${namespace}/${name}`))
-    .map((one) => ({ reader: standInFor(one), written: recordedOn(one) }));
-  const realSecrets = Map.groupBy(
-    [...apps, ...others].flatMap(({ written }) => written ?? []),
-    ({ secret }) => secret,
-  );
+  const writers = findWritten(deps);
+  const realSecrets = Map.groupBy([...writers.values()].flat(), ({ secret }) => secret);
   const asWriter = (source: Written): Read => readOf(source, 'writer', 'in-place');
   return [
-    ...apps.map(
-      ({ app, written }) =>
-        [app, written?.map(asWriter) ?? readsOf(app, realSecrets, deps)] as const,
-    ),
-    ...others.map(({ reader, written }) => [reader, written.map(asWriter)] as const),
+    ...deps.cluster.apps
+      .filter((app) => !writers.has(app))
+      .map((app) => [app, readsOf(app, realSecrets, deps)] as const),
+    ...[...writers].map(([reader, written]) => [reader, written.map(asWriter)] as const),
   ];
-}
-
-function standInFor({ namespace, name }: RealSecret): Reader {
-  return { owner: { namespace, kind: 'Secret', name }, pod: {}, isTemplate: true };
-}
-
-function recordedOn({ namespace, name, paths, hasWriterElsewhere }: RealSecret): Written[] {
-  const secret = `${namespace}/${name}`;
-  if (paths === undefined) {
-    const problem = `the Secret ${secret} doesn't show its paths until a writer updates it`;
-    return [{ secret, request: undefined, problem }];
-  }
-  const problem = hasWriterElsewhere
-    ? undefined
-    : `the Secret ${secret} was made from this path, but no writer was found that updates it`;
-  return paths.map((path) => ({ secret, request: requestFor(path), problem }));
-}
-
-/** Returns undefined if the app is not a writer. */
-function writtenBy(app: App, { homeOf, unresolved }: ReadsDeps): Written[] | undefined {
-  const { namespace } = app.owner;
-  const name = annotationsOf(app.pod)[ANNOTATION.templates] ?? '';
-  const list = app.configMaps.get(name)?.data?.[LIST_KEY];
-  if (list === undefined) return undefined;
-  try {
-    return JSON.parse(list).flatMap((entry: Entry, _: number, all: Entry[]): Written[] => {
-      const sources = parseSources(entry, folderAt(homeOf(app), namespace));
-      if (sources instanceof Error) {
-        unresolved(app, `the entry ${entry.key ?? entry.name} has an error: ${sources.message}`);
-        return [];
-      }
-      return inOwnNamespace(entry, namespace, all).namespaces.flatMap((target) =>
-        sources.flatMap(({ key, file }) =>
-          requestsIn(file).map((request) => ({ secret: `${target}/${entry.name}`, key, request })),
-        ),
-      );
-    });
-  } catch {
-    // One team's edited ConfigMap must not hide the users in all other namespaces.
-    unresolved(app, `the ConfigMap ${name} is not as the chart vault-secrets writes it`);
-    return [];
-  }
 }
 
 function readsOf(
@@ -175,14 +108,6 @@ function mayReadMore(pod: Pod, reads: readonly Read[]): boolean {
     (asksAgent(pod) &&
       keys.some((key) => /\/agent-(inject-token|configmap|cache-enable)$|-left-delim/.test(key)))
   );
-}
-
-function requestsIn({ source }: PlannedFile): Read['request'][] {
-  if (source.kind === 'volume') return source.files.flatMap(requestsIn);
-  if (source.kind === 'variables') return source.variables.flatMap(requestsIn);
-  if (source.kind === 'secret') return [source.request];
-  const { nodes, folder } = source.template;
-  return possibleRequests(nodes).map((one) => one && inFolder(one, folder));
 }
 
 function readOf(

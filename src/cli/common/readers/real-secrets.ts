@@ -2,14 +2,17 @@
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
 import type { KubeObject } from '../../../shared/wire/kubernetes.ts';
+import { VAULT_SECRET } from '../../../shared/wire/vault-secret.ts';
 import { RELEASE_LABEL, SOURCES, WRITTEN_BY } from '../../../writer/live-secret.ts';
 
 export interface RealSecret {
   readonly namespace: string;
   readonly name: string;
+  /** `NAMESPACE/RELEASE` for the chart vault-secrets, `VaultSecret/NAME` or `AccessFile/KEY`. */
+  readonly writtenBy: string;
   /** Undefined if someone has removed the annotation, and no writer has restored it yet. */
   readonly paths: readonly string[] | undefined;
-  /** Whether the search didn't include its writer's namespace. */
+  /** Whether the search didn't include its entry. */
   readonly hasWriterElsewhere: boolean;
 }
 
@@ -23,16 +26,22 @@ const ONLY_METADATA = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.
 export function listRealSecrets(
   client: KubeClient,
   searched: string | undefined,
+  knowsVaultSecrets: boolean,
 ): Promise<RealSecret[]> {
   const decode = ({ metadata = {} }: KubeObject): RealSecret | undefined => {
     const { namespace = '', name = '', annotations = {} } = metadata;
-    const [writersNamespace] = annotations[WRITTEN_BY]?.split('/') ?? [];
-    if (!writersNamespace) return undefined;
+    const writtenBy = annotations[WRITTEN_BY] ?? '';
+    const [home] = writtenBy.split('/');
+    if (!home) return undefined;
     return {
       namespace,
       name,
+      writtenBy,
       paths: annotations[SOURCES]?.split(', ').filter(Boolean),
-      hasWriterElsewhere: searched !== undefined && writersNamespace !== searched,
+      hasWriterElsewhere:
+        home === VAULT_SECRET.kind
+          ? !knowsVaultSecrets
+          : searched !== undefined && home !== searched,
     };
   };
   const secrets = collectionAt(

@@ -27,7 +27,15 @@ function search(wanted: string, layout: string | undefined) {
     app('defined', { 'as-secret': 'mine/ = ./mail' }, 'mine'),
     app('real', {}, 'api'),
   ];
-  const secrets = [{ namespace: 'shop', name: 'api', paths: ['kv/api'], hasWriterElsewhere: true }];
+  const secrets = [
+    {
+      namespace: 'shop',
+      name: 'api',
+      writtenBy: 'writers/all',
+      paths: ['kv/api'],
+      hasWriterElsewhere: true,
+    },
+  ];
   return findUsers({ apps, secrets, secretsError: undefined, forbidden: [] }, wanted, { layout });
 }
 
