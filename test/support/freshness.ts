@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Replacement } from '../../src/controller/freshness/problems.ts';
 import { listWriters } from '../../src/controller/freshness/writers/deployments.ts';
+import { decodeClusterWriter } from '../../src/controller/pods/cluster-writer.ts';
 import { decodeWatchedPod } from '../../src/controller/pods/watched-pod.ts';
 import { every } from '../../src/shared/base/clock.ts';
 import type { KubeClient } from '../../src/shared/kube/api/kube-client.ts';
@@ -55,6 +56,8 @@ export class FreshnessRig {
   /** Answers whether a writer may patch a Secret. */
   reviewer: Pick<KubeClient, 'json'> = this.kube.client;
   scope = podScope({ kind: 'matching', regex: /./ });
+  /** Where the cluster's writer is installed. */
+  writersNamespace: string | undefined;
   readonly notices: PodNotice[] = [];
   /** The addresses that were asked, in order. */
   readonly questions: string[] = [];
@@ -91,7 +94,8 @@ export class FreshnessRig {
       this.#onWarning = onWarning;
       return new Promise(() => {});
     },
-    listWriters: (signal) => listWriters(this.kube.client, this.scope, signal),
+    listWriters: (signal) =>
+      listWriters(this.kube.client, this.scope, signal, this.writersNamespace),
   });
   readonly pods = this.#controller.pods;
   readonly leader = this.#controller.leader;
@@ -121,6 +125,15 @@ export class FreshnessRig {
       settingsWith({ rollouts: true }),
     );
     this.pods.take({ kind: 'pod', facts: facts ?? assert.fail() });
+  }
+
+  listsClusterWriters(...pods: readonly PodJson[]): void {
+    this.pods.takeClusterWriter({ kind: 'sync-started' });
+    for (const pod of pods) {
+      const facts = decodeClusterWriter(pod, ANYONE) ?? assert.fail();
+      this.pods.takeClusterWriter({ kind: 'pod', facts });
+    }
+    this.pods.takeClusterWriter({ kind: 'sync-finished' });
   }
 
   /** The kubelet records the sidecar's warning. */

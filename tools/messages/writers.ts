@@ -13,6 +13,7 @@ const WRITER: WriterDeployment = {
   uid: 'uid',
   namespace: 'shop',
   name: 'web-writer',
+  isClusterWriter: false,
   release: 'web',
   instance: 'web',
   isScaledToZero: false,

@@ -21,6 +21,9 @@ export function createLeader(
 ): Leader {
   const { settings, kube, clock } = context;
   const scope = podScope(settings.kubernetes.watch);
+  const writersNamespace = settings.realSecrets.enabled
+    ? settings.kubernetes.serviceNamespace
+    : undefined;
   const canUseVault = () => contact.unfitness() === undefined;
   return new Leader({
     ...context,
@@ -30,12 +33,12 @@ export function createLeader(
     canUseVault,
     hasVault: () => contact.confirmUsable(),
     mayCheck: (path) => throttle.takePermit('secrets', path),
-    ask(sidecar, signal, listsSecrets) {
+    ask(sidecar, signal, list) {
       const leader = { canUseVault: canUseVault() };
-      return askSidecar(sidecar, { clock, reverse, signal, leader, listsSecrets });
+      return askSidecar(sidecar, { clock, reverse, signal, leader, list });
     },
     followWarnings: (onWarning, signal) =>
       followProbeWarnings({ ...context, scope }, onWarning, signal),
-    listWriters: (signal) => listWriters(kube, scope, signal),
+    listWriters: (signal) => listWriters(kube, scope, signal, writersNamespace),
   });
 }

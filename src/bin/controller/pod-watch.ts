@@ -1,5 +1,9 @@
 import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
 import { checkWatch } from '../../controller/election/fitness/watch-check.ts';
+import {
+  CLUSTER_WRITER_SELECTOR,
+  decodeClusterWriter,
+} from '../../controller/pods/cluster-writer.ts';
 import { decodeWatchedPod } from '../../controller/pods/watched-pod.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import {
@@ -70,6 +74,30 @@ export function watchPods(
     }),
   );
   return running;
+}
+
+/** Lists and watches the pods of the cluster's writer. A failure doesn't make the controller unready, because pods still start. */
+export function watchClusterWriter(
+  { settings, variables, kube, clock, random, logger }: ControllerContext,
+  sink: (event: PodEvent) => void,
+): Disposable {
+  const options = eligibilityOptions(settings, variables);
+  const scope = podScope({ kind: 'one', name: settings.kubernetes.serviceNamespace });
+  const decode = (json: Pod) => decodeClusterWriter(json, options);
+  return followPods({
+    pods: createPodsApi(kube, scope, CLUSTER_WRITER_SELECTOR, decode),
+    clock,
+    random,
+    sink,
+    report(report) {
+      if (report.kind !== 'failing') return;
+      const { verb, error, retryInMs } = report;
+      logger.warn(
+        { error, retryInMs },
+        `cannot ${verb} the pods of the cluster's writer, so a changed Secret may start no rollout: ${error.detail}`,
+      );
+    },
+  });
 }
 
 /** Shows the state of the watch in the log, in the metrics and at `/readyz`. */

@@ -14,7 +14,7 @@ import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startMonitoredElection } from './fitness.ts';
 import { createLeader } from './leader.ts';
 import { serveMetrics } from './metrics.ts';
-import { podReadiness, watchPods } from './pod-watch.ts';
+import { podReadiness, watchClusterWriter, watchPods } from './pod-watch.ts';
 import { serveReversePort } from './reverse-port.ts';
 import { serveStatus } from './status.ts';
 import { openVault } from './vault.ts';
@@ -92,6 +92,8 @@ export async function startController(
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
   starting.use(watchPods(context, watch, onPodEvent));
+  if (context.settings.realSecrets.enabled)
+    starting.use(watchClusterWriter(context, (event) => pods.takeClusterWriter(event)));
 
   const campaigning = pendingListed.promise.then(async () => {
     await fitness.untilEligible(vault.ready);

@@ -7,7 +7,11 @@ import {
 } from '../../shared/wire/expiry.ts';
 import { LIST_FAILING_HEADER, MAX_FAILING_BYTES } from '../../shared/wire/failing-secrets.ts';
 import { MAX_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
-import { LIST_SECRETS_HEADER, MAX_LIST_BYTES } from '../../shared/wire/secret-changes.ts';
+import {
+  LIST_SECRETS_HEADER,
+  type ListSize,
+  MAX_LIST_BYTES,
+} from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
 import { type ConnectionDeps, connectToPod } from '../delivery/pod-connection.ts';
 import type { SidecarAnswer } from './problems.ts';
@@ -17,7 +21,8 @@ const DEADLINE_MS = 5_000;
 interface AskOptions {
   /** Only the leader sets this. A sidecar that needs a new token restarts once the leader can use Vault. */
   readonly leader?: { readonly canUseVault: boolean };
-  readonly listsSecrets?: boolean;
+  /** Asks a writer for its Secrets too. */
+  readonly list?: ListSize | undefined;
 }
 
 /**
@@ -35,11 +40,11 @@ export async function askSidecar(
       ...(deps.leader && {
         [FROM_LEADER_HEADER]: deps.leader.canUseVault ? 'true' : LEADER_WITHOUT_VAULT,
       }),
-      ...(deps.listsSecrets && { [LIST_SECRETS_HEADER]: 'true', [LIST_FAILING_HEADER]: 'true' }),
+      ...(deps.list && { [LIST_SECRETS_HEADER]: deps.list, [LIST_FAILING_HEADER]: 'true' }),
     };
     const response = await connection.request({ method: 'GET', path: EXPIRY_PATH, headers });
     if (response.statusCode !== 200) return undefined;
-    const listBytes = deps.listsSecrets ? MAX_LIST_BYTES + MAX_FAILING_BYTES : 0;
+    const listBytes = deps.list ? MAX_LIST_BYTES[deps.list] + MAX_FAILING_BYTES : 0;
     const text = await readHead(response, MAX_ANSWER_BYTES + listBytes);
     return { ...parseExpiry(text), at: deps.clock.wallClock() };
   } catch {

@@ -4,7 +4,7 @@ import { every } from '../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { Writer } from '../../shared/kube/writer-access.ts';
-import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { ListSize, SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
 import type { PodWithSidecar } from '../pods/running-pod.ts';
 import type { PodStore } from '../pods/store.ts';
@@ -31,7 +31,7 @@ export interface CheckerDeps extends WriterCheckerDeps, ServedSecretsDeps {
   readonly ask: (
     sidecar: PushTarget,
     signal: AbortSignal,
-    listsSecrets: boolean,
+    list: ListSize | undefined,
   ) => Promise<SidecarAnswer | undefined>;
   /**
    * Calls `onWarning` with a pod's UID whenever its sidecar reports a warning in its response to a kubelet probe, until
@@ -88,7 +88,9 @@ export class Checker implements Disposable {
   constructor(deps: CheckerDeps, records: Records, term: Term) {
     const { clock, pods, followWarnings } = deps;
     const { history } = records;
-    const sidecars = [...pods.all()].flatMap((pod) => sidecarOf(pod) ?? []);
+    const sidecars = [...pods.clusterWriters(), ...pods.all()].flatMap(
+      (pod) => sidecarOf(pod) ?? [],
+    );
     this.#deps = deps;
     this.#records = records;
     this.#history = history;
@@ -210,8 +212,9 @@ export class Checker implements Disposable {
 
   async #poll(uid: string, target: PushTarget): Promise<void> {
     const { ask, clock } = this.#deps;
-    const listsSecrets = this.#writerPods.has(uid);
-    const request = ask(target, this.#stop.signal, listsSecrets);
+    const writer = this.#writerPods.get(uid);
+    const list = writer && (writer.isClusterWriter ? 'long' : 'short');
+    const request = ask(target, this.#stop.signal, list);
     this.#pollsInFlight.set(uid, request);
     const answer = await request;
     const pod = this.#podWithSidecar(uid);
@@ -232,7 +235,7 @@ export class Checker implements Disposable {
     this.#evaluate(pod);
     const problems = this.#records.problems.of(uid);
     // Rollouts wait for a writer's answer, so it must not queue behind thousands of healthy sidecars.
-    const needsAttention = listsSecrets || !pod.isReady || problems.some(isSidecarFailure);
+    const needsAttention = writer !== undefined || !pod.isReady || problems.some(isSidecarFailure);
     this.#schedule.markPolled(pod, needsAttention, clock.now());
   }
 

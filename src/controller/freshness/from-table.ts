@@ -1,5 +1,12 @@
 /** Makes the record of a running pod's problem from its row in the table of reasons. */
-import { asking, forNamespaceAdmin, type Remedy, runnable } from '../../shared/base/advice.ts';
+import {
+  asking,
+  forApp,
+  forNamespaceAdmin,
+  forPlatform,
+  type Remedy,
+  runnable,
+} from '../../shared/base/advice.ts';
 import type { Explanation } from '../../shared/base/explanation.ts';
 import type { Subject } from '../../shared/wire/problems/problem.ts';
 import { REPORTED_BY_PODS, type RunningRow } from '../../shared/wire/problems/reported-by-pods.ts';
@@ -40,15 +47,38 @@ export function found<Reason extends LeadersReason>(
   return row.isOverdue && now < occurrence.since ? { ...problem, impact: 'at-risk' } : problem;
 }
 
+/** The pod that has reported a problem. */
+export type Reporter = Subject & { readonly isClusterWriter?: true };
+
+/** These keep a writer from doing its work, whatever its entries say. */
+const OF_WHOLE_WRITER: readonly SecretProblem['reason'][] = [
+  'vault-unavailable',
+  'api-server-unavailable',
+  'token-lost',
+  'connection-expires',
+];
+
+/** Whether the problem is a VaultSecret's own, so that only its team is alerted. */
+export function isOfOneObject({ reason, entry }: SecretProblem): boolean {
+  return (
+    entry?.isObject === true && entry.cause !== 'no-access' && !OF_WHOLE_WRITER.includes(reason)
+  );
+}
+
 /** @param subject the pod itself, or one of the Secrets of a pod that is a writer */
-export function reported(problem: SecretProblem, pod: Subject, subject = pod): RunningProblem {
+export function reported(
+  problem: SecretProblem,
+  pod: Reporter,
+  subject: Subject = pod,
+): RunningProblem {
   const { reason, time: since, entry, secrets } = problem;
   const names = fitNames(problem.names, entry ? MAX_SECRET_NAMES_BYTES : MAX_NAMES_BYTES);
   const { message, remedy } = describeProblem({ ...problem, names });
   const topic = [names.join(', '), entry?.cause, entry?.dataKey, entry?.field]
     .filter(Boolean)
     .join(' ');
-  const words = { message, remedy: forWriter(problem, remedy, pod) };
+  const advise = pod.isClusterWriter ? forClusterWriter : forWriter;
+  const words = { message, remedy: advise(problem, remedy, pod) };
   const occurrence = {
     subject,
     since,
@@ -56,7 +86,10 @@ export function reported(problem: SecretProblem, pod: Subject, subject = pod): R
     ...(entry && { entry }),
     ...(secrets && { secrets }),
   };
-  return recordOf(reason, REPORTED_BY_PODS[reason], words, occurrence);
+  const record = recordOf(reason, REPORTED_BY_PODS[reason], words, occurrence);
+  if (!pod.isClusterWriter) return record;
+  // A team has written the VaultSecret. The platform team has written the access file, and runs the writer.
+  return { ...record, owner: isOfOneObject(problem) ? 'app' : 'platform' };
 }
 
 function recordOf(
@@ -73,11 +106,38 @@ function recordOf(
 function forWriter(problem: SecretProblem, remedy: Remedy, writer: Subject): Remedy {
   const { reason, entry, secrets = [] } = problem;
   if (entry === undefined) return remedy;
-  const logs = runnable(`kubectl logs -n ${writer.namespace} ${writer.name}`);
   const steps = explainForWriter(reason, entry)
-    ? forNamespaceAdmin`${remedy}. The writer's log has the details: ${logs}`
+    ? forNamespaceAdmin`${remedy}. The writer's log has the details: ${logsOf(writer)}`
     : remedy;
   // An admin of the Secret's namespace can't change a writer in another namespace, read its log, or raise a ResourceQuota.
   const isElsewhere = secrets.some((secret) => namespaceOf(secret) !== writer.namespace);
   return isElsewhere || entry.cause === 'quota' ? asking('platform', steps) : steps;
+}
+
+/** The remedies for these reasons suit any writer. The others speak of a release's values or of a sidecar. */
+const FOR_ANY_WRITER: readonly SecretProblem['reason'][] = [
+  'vault-unavailable',
+  'engine-changed',
+  'entry-missing',
+  'entry-unusable',
+  'secret-not-owned',
+  'secret-type-differs',
+];
+
+function forClusterWriter(problem: SecretProblem, remedy: Remedy, writer: Subject): Remedy {
+  const { reason, entry, secrets: [secret] = [] } = problem;
+  const first = entry && FOR_ANY_WRITER.includes(reason) ? `${remedy}. For the details, ` : '';
+  if (isOfOneObject(problem) && secret) {
+    const name = entry?.key?.match(/^[a-z0-9][a-z0-9.-]*$/)?.[0];
+    const objects = name ? `vaultsecret ${name}` : 'vaultsecrets';
+    const describe = runnable(`kubectl describe ${objects} -n ${namespaceOf(secret)}`);
+    return forApp`${first}read the VaultSecret's status with ${describe}`;
+  }
+  const about =
+    entry?.key && !entry.isObject ? ` about the access file's secrets.${entry.key}` : '';
+  return forPlatform`${first}read the writer's log${about} with ${logsOf(writer)}`;
+}
+
+function logsOf({ namespace, name }: Subject): Remedy {
+  return runnable(`kubectl logs -n ${namespace} ${name}`);
 }

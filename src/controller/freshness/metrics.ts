@@ -86,7 +86,10 @@ function countMissingWriters(
   for (const { absence, deployment } of writers) {
     if (absence === undefined) continue;
     withProblems.inc({ reason: absence.reason, impact: absence.impact });
-    releases.push(`${deployment.namespace}/${deployment.release}`);
+    const release = `${deployment.namespace}/${deployment.release}`;
+    // Tenants' releases can't crowd out the cluster's writer.
+    if (deployment.isClusterWriter) missingWriters.set({ writer_release: release }, 1);
+    else releases.push(release);
   }
   const byRelease = [...Map.groupBy(releases.sort(), (release) => release)];
   for (const [release, { length }] of byRelease.slice(0, MAX_NAMED_RELEASES))

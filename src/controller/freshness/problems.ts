@@ -17,7 +17,7 @@ import type { HeldSecrets } from '../pods/held-secrets.ts';
 import type { PodWithoutSidecar, PodWithSidecar } from '../pods/running-pod.ts';
 import { judge, lifeOfAnySecret, type Verdict } from '../pods/verdict.ts';
 import type { KeepAlive } from '../tokens/keep-alive.ts';
-import { found, MAX_NAMES_BYTES, type Occurrence, reported } from './from-table.ts';
+import { found, isOfOneObject, MAX_NAMES_BYTES, type Occurrence, reported } from './from-table.ts';
 
 export function needsAction({ severity }: RunningProblem): boolean {
   return severity !== 'notice';
@@ -77,7 +77,9 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
   const subject = subjectOf(pod);
   const all = problems
     .filter((problem) => !isFixedByRestart(problem) && !isIgnored(problem))
-    .map((one) => reported(one, subject));
+    // A pod's problems alert the platform team. Those of VaultSecrets count in their own namespaces instead.
+    .filter((problem) => !(pod.isClusterWriter && isOfOneObject(problem)))
+    .map((one) => reported(one, pod, subject));
 
   // The sidecar reports a remaining lifetime only if a renewal is overdue.
   const addOverdue = (reason: `${'secret' | 'token'}-renewal-failing`, remainingMs: number) => {
@@ -85,7 +87,9 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
     // If the sidecar has also reported the cause, a second Event would only repeat it.
     all.push(all.some(isSidecarFailure) ? { ...overdue, skipsEventsAndMetrics: true } : overdue);
   };
-  if (secretMs !== undefined) addOverdue('secret-renewal-failing', secretMs);
+  // Only VaultSecrets have certificates, and each reports why its own isn't renewed.
+  if (secretMs !== undefined && !pod.isClusterWriter)
+    addOverdue('secret-renewal-failing', secretMs);
   if (tokenMs !== undefined) addOverdue('token-renewal-failing', tokenMs);
   return all;
 }

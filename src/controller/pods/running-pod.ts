@@ -48,6 +48,8 @@ export interface PodWithSidecar extends PodIdentity {
   /** These two are set only for a writer. */
   readonly serviceAccount?: string;
   readonly refreshRequest?: string | undefined;
+  /** The pod has no sidecar, but its container answers like one. */
+  readonly isClusterWriter?: true;
 }
 
 /** The init container has exited, so its termination message is all that the leader can learn from this pod. */
@@ -62,7 +64,7 @@ export interface PodWithoutSidecar extends PodIdentity {
 
 export type RunningPod = PodWithSidecar | PodWithoutSidecar;
 
-const NAME_LABEL = 'app.kubernetes.io/name';
+export const NAME_LABEL = 'app.kubernetes.io/name';
 const WRITER_CHART = 'vault-secrets';
 export const WRITER_SELECTOR: string = `${NAME_LABEL}=${WRITER_CHART}`;
 
@@ -130,7 +132,8 @@ function sidecarState(
   sidecar: Container,
 ): Omit<PodWithSidecar, keyof PodIdentity | 'target'> {
   const { initState, serviceAccount } = facts;
-  const writer = writerOf(facts, json.metadata);
+  const isWriter = json.metadata?.labels?.[NAME_LABEL] === WRITER_CHART;
+  const writer = isWriter && deploymentOf(facts, json.metadata);
   return {
     kind: 'sidecar',
     isReady: findByName(sidecar.name, json.status?.initContainerStatuses)?.ready === true,
@@ -140,9 +143,8 @@ function sidecarState(
   };
 }
 
-/** Returns the name of the pod's Deployment, or undefined if the pod is not a writer's. */
-function writerOf(pod: PodFacts, metadata: ObjectMeta = {}): string | undefined {
-  if (metadata.labels?.[NAME_LABEL] !== WRITER_CHART) return undefined;
+/** Returns the name of the pod's Deployment, if it has one. */
+export function deploymentOf(pod: PodFacts, metadata: ObjectMeta | undefined): string | undefined {
   const owner = ownerOf(pod, metadata);
   return owner.kind === 'Deployment' && hasValidName(owner) ? owner.name : undefined;
 }

@@ -55,6 +55,9 @@ export class PodStore {
   /** By namespace, and then by `ownerKey`. */
   readonly #workloads = new Map<string, Map<string, Replicas>>();
   readonly #relist = new Relist(this.#pods);
+  /** These come from a watch of their own, whose lists say nothing about the other pods. */
+  readonly #clusterWriters = new Map<string, StoredPod>();
+  readonly #relistOfWriters = new Relist(this.#clusterWriters);
   readonly #listeners = new Set<PodListener>();
   /** A CronJob can leave thousands of pods with one cause, so they share it, and it is put into words only once. */
   readonly #failures = new RecentMap<SharedFailure>(MAX_SHARED_FAILURES);
@@ -74,11 +77,16 @@ export class PodStore {
   }
 
   get(uid: string): StoredPod | undefined {
-    return this.#pods.get(uid);
+    return this.#clusterWriters.get(uid) ?? this.#pods.get(uid);
   }
 
   all(): MapIterator<StoredPod> {
     return this.#pods.values();
+  }
+
+  /** The pods of the cluster's writer, which `all` leaves out. */
+  clusterWriters(): MapIterator<StoredPod> {
+    return this.#clusterWriters.values();
   }
 
   /** The facts of the pods that wait for our container. */
@@ -117,6 +125,21 @@ export class PodStore {
       events.push(event);
     }
     return events;
+  }
+
+  /** Stores an event of the watch of the cluster's writer. */
+  takeClusterWriter(event: PodEvent): void {
+    if (event.kind === 'pod') {
+      const previous = this.#clusterWriters.get(event.facts.uid);
+      const pod = storedPodOf(event.facts, undefined, previous);
+      this.#clusterWriters.set(pod.uid, pod);
+      for (const listener of this.#listeners) listener.changed?.(pod, previous, event.facts);
+    }
+    for (const uid of this.#relistOfWriters.take(event)) {
+      const pod = this.#clusterWriters.get(uid);
+      this.#clusterWriters.delete(uid);
+      if (pod) for (const listener of this.#listeners) listener.removed?.(pod);
+    }
   }
 
   #apply(event: PodEvent): void {

@@ -12,11 +12,13 @@ const SUMMARIES: Readonly<Record<WriterState, Summary>> = {
 };
 
 /** Such as `release secrets, missing for 4m`. */
-export function summaryOf({ release, state, since }: WriterStatus, now: string): Summary {
+export function summaryOf(writer: WriterStatus, now: string): Summary {
+  const { isClusterWriter, release, state, since } = writer;
+  const who = isClusterWriter ? "the cluster's writer" : `release ${release}`;
   // A newer controller may know more states than this command.
   const { severity, message } = SUMMARIES[state] ?? { severity: 'notice', message: state };
   const duration = since === null || state === 'failing' ? '' : ` for ${between(since, now)}`;
-  return { severity, message: `release ${release}, ${message}${duration}` };
+  return { severity, message: `${who}, ${message}${duration}` };
 }
 
 export function shownWriters(list: Writers): ShownList<WriterStatus> {

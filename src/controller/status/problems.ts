@@ -141,7 +141,7 @@ function writerProblems({ writers: { missing, deployments } }: Status): StatusPr
     const first = deployments.find((one) => one.state === state)?.problems[0];
     if (first === undefined) return [];
     const remedy = new Advice(first.remedy, first.commands);
-    return { reason: `writer-${state}`, owner: 'app', remedy, ...words };
+    return { reason: `writer-${state}`, owner: first.owner ?? 'app', remedy, ...words };
   });
 }
 

@@ -178,7 +178,10 @@ function encodeExpiry(
   const listsSecrets = secrets !== undefined && LIST_SECRETS_HEADER in headers;
   return JSON.stringify({
     ...expiry,
-    ...(listsSecrets && { secrets: encodeChanges(secrets), failing: encodeFailing(failing()) }),
+    ...(listsSecrets && {
+      secrets: encodeChanges(secrets, headers[LIST_SECRETS_HEADER]),
+      failing: encodeFailing(failing()),
+    }),
   });
 }
 

@@ -31,6 +31,7 @@ export interface ControllerSettings {
     readonly leaseMounts: readonly string[];
   };
   readonly healing: { readonly enabled: boolean };
+  readonly realSecrets: { readonly enabled: boolean };
   readonly tokens: { readonly keepAlive: boolean };
   readonly prometheus: Readonly<ReturnType<typeof prometheusSettings>>;
   readonly health: { readonly port: number };
@@ -66,6 +67,7 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
     namespaceRoles,
     rollouts: { ...rollouts, intervalMs, minLifetimeMs },
     healing: config.healing,
+    realSecrets: config.realSecrets,
     tokens,
     prometheus: prometheusSettings(config.prometheus),
     health,

@@ -34,6 +34,20 @@ export function encodeFailing(problems: ProblemsBySecret): object {
   return { rows, isComplete: rows.length === problems.size };
 }
 
+/**
+ * Returns whether a namespace may have more failing Secrets than are listed. The namespaces take turns in the list, so
+ * that is true only of those that still had rows in its last two rounds.
+ */
+export function shortenedIn({
+  problems,
+  isComplete,
+}: FailingSecrets): (namespace: string) => boolean {
+  if (isComplete) return () => false;
+  const rows = Map.groupBy(problems.keys(), namespaceOf);
+  const rounds = Math.max(0, ...rows.values().map(({ length }) => length));
+  return (namespace) => (rows.get(namespace)?.length ?? 0) >= rounds - 1;
+}
+
 const SECRET = /^[a-z0-9][a-z0-9-]{0,62}\/[a-z0-9][a-z0-9.-]{0,252}$/;
 
 /** Any pod can claim to be a writer, and the names end up in requests to the API server, so invalid rows are skipped. */

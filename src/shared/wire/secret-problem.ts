@@ -46,7 +46,7 @@ export function describeProblem(problem: SecretProblem): Explanation {
       editors: listNames(editors),
     });
   const place = [
-    entry?.key && `entry ${entry.key}`,
+    entry?.key && `${entry.isObject ? 'VaultSecret' : 'entry'} ${entry.key}`,
     entry?.dataKey && `key ${entry.dataKey}`,
     entry?.field && `field ${entry.field}`,
   ]
@@ -133,8 +133,10 @@ export function fitNames(names: readonly string[], bytes: number): string[] {
   return more === 0 ? shown : [...shown, `${more} more`];
 }
 
+/** The problems of VaultSecrets stay apart from the others, because other people are alerted. */
 export function rankOf(problem: Pick<SecretProblem, 'reason' | 'entry'>): number {
-  return 2 * PROBLEM_REASONS.indexOf(problem.reason) + Number(hasLostNamespace(problem));
+  const kind = problem.entry?.isObject ? 2 : 0;
+  return 4 * PROBLEM_REASONS.indexOf(problem.reason) + kind + Number(hasLostNamespace(problem));
 }
 
 /** Groups the problems that are reported as one, the worst first. */

@@ -1,4 +1,5 @@
 import type { PodJson } from './pod-json.ts';
+import { aPod } from './pods.ts';
 
 const HASH = '7d4b9c6f5';
 /** The API server creates only an object that has no version yet. */
@@ -52,4 +53,38 @@ export function inWriter(pod: PodJson, deployment = 'secrets-writer'): PodJson {
   const name = `${deployment}-${HASH}`;
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name, controller: true }];
   return { ...pod, metadata: { ...pod.metadata, labels, ownerReferences } };
+}
+
+const CLUSTER_WRITER = 'kubernetes-vault-writer';
+const CLUSTER_LABELS = { ...labelsOf('kv'), 'app.kubernetes.io/name': CLUSTER_WRITER };
+
+/** The Deployment of the cluster's writer, whose pods have no annotations. */
+export function aClusterWriter(namespace: string, options: WriterOptions = {}) {
+  const { metadata, spec, ...rest } = aWriter({ ...options, namespace, release: 'kv' });
+  const labels = CLUSTER_LABELS;
+  const template = {
+    metadata: { labels },
+    spec: { containers: [{ name: 'writer', image: 'kv' }] },
+  };
+  return {
+    ...rest,
+    metadata: { ...metadata, labels },
+    spec: { ...spec, selector: { matchLabels: labels }, template },
+  };
+}
+
+export function aClusterWritersPod(namespace: string, ip: string): PodJson {
+  const pod = aPod({ namespace, name: 'kv-writer-1' }).withIp(ip).running().build();
+  const { metadata } = inWriter(pod, 'kv-writer');
+  const state = { running: { startedAt: UNSAVED.creationTimestamp } };
+  return {
+    ...pod,
+    metadata: { ...metadata, labels: { ...metadata.labels, ...CLUSTER_LABELS } },
+    spec: { serviceAccountName: CLUSTER_WRITER, containers: [{ name: 'writer', image: 'kv' }] },
+    status: {
+      phase: 'Running',
+      podIP: ip,
+      containerStatuses: [{ name: 'writer', ready: true, restartCount: 0, state }],
+    },
+  };
 }

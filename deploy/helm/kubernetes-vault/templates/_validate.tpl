@@ -49,6 +49,7 @@
   "namespaceRoles" "set namespaceRoles"
   "rollouts" "set rollouts"
   "healing" "set healing"
+  "realSecrets" "set realSecrets"
   "prometheus.port" "set metrics.port"
   "health.port" "set health.port"
   "status.port" "set status.port"

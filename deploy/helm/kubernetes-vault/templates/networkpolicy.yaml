@@ -56,6 +56,15 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "kubernetes-vault.selectorLabels" $ | nindent 14 }}
+    {{- if ($.Values.realSecrets).enabled }}
+    # The leader polls the cluster's writer.
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: kubernetes-vault-writer
+      ports:
+        - port: 50000
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -1,17 +1,19 @@
-/** Lists the writers of real Secrets, which are the Deployments of the chart vault-secrets. */
+/** Lists the writers of real Secrets, which are Deployments: the cluster's own, and those of the chart vault-secrets. */
 
 import { time } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import type { PodScope } from '../../../shared/kube/follow-pods.ts';
+import { type PodScope, podScope } from '../../../shared/kube/follow-pods.ts';
 import { type Collection, listPage } from '../../../shared/kube/list-watch.ts';
 import { ANNOTATION_PREFIX } from '../../../shared/wire/annotations.ts';
 import type { Deployment, ObjectMeta } from '../../../shared/wire/kubernetes.ts';
+import { CLUSTER_WRITER_SELECTOR } from '../../pods/cluster-writer.ts';
 import { WRITER_SELECTOR } from '../../pods/running-pod.ts';
 
 export interface WriterDeployment {
   readonly uid: string;
   readonly namespace: string;
   readonly name: string;
+  readonly isClusterWriter: boolean;
   readonly release: string;
   /** The label that tells its pods from other writers'. For a subchart with an alias, it is not the release's name. */
   readonly instance: string;
@@ -35,21 +37,25 @@ const RBAC_RULE = '{apiGroups: [apps], resources: [deployments], verbs: [list]}'
 const MAX_WRITERS = 2_000;
 const MAX_WRITERS_IN_NAMESPACE = 100;
 
-/** @throws KubeError; the signal's reason */
+/**
+ * @param ownNamespace the controllers' namespace, if the cluster's writer is installed there
+ * @throws KubeError; the signal's reason
+ */
 export async function listWriters(
   client: Collection<WriterDeployment>['client'],
   scope: Pick<PodScope, 'path' | 'includes'>,
   signal: AbortSignal,
+  ownNamespace?: string,
 ): Promise<WriterList> {
-  const collection = {
+  const collection = ({ path }: typeof scope, isClusterWriter: boolean) => ({
     client,
     name: 'deployments',
-    path: scope.path.replace(/^\/api\/v1(.*)pods$/, '/apis/apps/v1$1deployments'),
-    selectors: { labelSelector: WRITER_SELECTOR },
-    decode: decodeDeployment,
+    path: path.replace(/^\/api\/v1(.*)pods$/, '/apis/apps/v1$1deployments'),
+    selectors: { labelSelector: selectorOfKind(isClusterWriter) },
+    decode: (json: Deployment) => decodeDeployment(json, isClusterWriter),
     rbacRule: RBAC_RULE,
     listDeadlineMs: 30_000,
-  };
+  });
   const deployments: WriterDeployment[] = [];
   const countByNamespace = new Map<string, number>();
   let skipped = 0;
@@ -62,11 +68,19 @@ export async function listWriters(
     } else skipped += 1;
   };
   // With this version, the API server answers from its cache and in one page, instead of reading all Deployments from etcd.
-  await listPage(collection, { resourceVersion: '0' }, keep, signal);
+  const query = { resourceVersion: '0' };
+  if (ownNamespace !== undefined) {
+    const own = collection(podScope({ kind: 'one', name: ownNamespace }), true);
+    await listPage(own, query, (one) => deployments.push(one), signal);
+  }
+  await listPage(collection(scope, false), query, keep, signal);
   return { deployments, skipped };
 }
 
-function decodeDeployment(deployment: Deployment): WriterDeployment | undefined {
+function decodeDeployment(
+  deployment: Deployment,
+  isClusterWriter: boolean,
+): WriterDeployment | undefined {
   const { metadata = {}, spec, status } = deployment;
   const { uid, namespace, name } = metadata;
   // Argo CD may overwrite this label on the Deployment itself, but never in its selector.
@@ -75,7 +89,7 @@ function decodeDeployment(deployment: Deployment): WriterDeployment | undefined 
   // Someone else's chart may have the same name, but its pods don't have our annotations.
   const annotations = spec.template.metadata?.annotations ?? {};
   const isOurs = Object.keys(annotations).some((key) => key.startsWith(ANNOTATION_PREFIX));
-  if (!isOurs || metadata.deletionTimestamp) return undefined;
+  if (!(isOurs || isClusterWriter) || metadata.deletionTimestamp) return undefined;
 
   const condition = (type: string, value: string) =>
     status?.conditions?.find((one) => one.type === type && one.status === value);
@@ -84,6 +98,7 @@ function decodeDeployment(deployment: Deployment): WriterDeployment | undefined 
     uid,
     namespace,
     name,
+    isClusterWriter,
     release: helmReleaseOf(metadata) ?? instance,
     instance,
     isScaledToZero: spec.replicas === 0,
@@ -100,6 +115,10 @@ function helmReleaseOf({ annotations }: ObjectMeta): string | undefined {
 }
 
 /** The label selector for a writer's pods. */
-export function selectorOf({ instance }: WriterDeployment): string {
-  return `${WRITER_SELECTOR},${INSTANCE_LABEL}=${instance}`;
+export function selectorOf({ instance, isClusterWriter }: WriterDeployment): string {
+  return `${selectorOfKind(isClusterWriter)},${INSTANCE_LABEL}=${instance}`;
+}
+
+function selectorOfKind(isClusterWriter: boolean): string {
+  return isClusterWriter ? CLUSTER_WRITER_SELECTOR : WRITER_SELECTOR;
 }

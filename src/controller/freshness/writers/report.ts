@@ -6,9 +6,8 @@ import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import type { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
-import type { PodIdentity } from '../../pods/running-pod.ts';
 import { problemReporter } from '../event-reporter.ts';
-import { found, reported } from '../from-table.ts';
+import { found, type Reporter, reported } from '../from-table.ts';
 import { selectorOf, type WriterDeployment } from './deployments.ts';
 
 /** @param since milliseconds since the Unix epoch */
@@ -33,7 +32,8 @@ export function absenceReporter(deps: EventReporterDeps): AbsenceReporter {
     maxPerSecond: REPORTS_PER_SECOND.missingWriters,
     objectOf: ({ uid, namespace, name }) => ({ uid, namespace, name, kind }),
     logFields: ({ namespace, name }) => ({ workload: `${namespace}/${name}`, kind }),
-    recovery: ({ release }) => `the writer of the release ${release} is ready again`,
+    recovery: ({ release, isClusterWriter }) =>
+      `${isClusterWriter ? "the cluster's writer" : `the writer of the release ${release}`} is ready again`,
   });
 }
 
@@ -52,7 +52,7 @@ export function subjectOf(secret: string): SecretSubject {
 
 /** @param omitted how many other Secrets of the namespace have the first problem, and get no Event */
 export function explainForTeam(
-  writer: PodIdentity,
+  writer: Reporter,
   secret: string,
   problems: readonly SecretProblem[],
   omitted: number,

@@ -19,11 +19,11 @@ import {
 } from '../../../shared/kube/writer-access.ts';
 import { hasLostNamespace } from '../../../shared/wire/entry-problem.ts';
 import type { Expiry } from '../../../shared/wire/expiry.ts';
-import type { FailingSecrets, ProblemsBySecret } from '../../../shared/wire/failing-secrets.ts';
+import { type ProblemsBySecret, shortenedIn } from '../../../shared/wire/failing-secrets.ts';
 import { REPORTED_BY_PODS } from '../../../shared/wire/problems/reported-by-pods.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import { namespaceOf } from '../../../shared/wire/secret-changes.ts';
-import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
+import { rankOf, type SecretProblem } from '../../../shared/wire/secret-problem.ts';
 import type { PodWithSidecar } from '../../pods/running-pod.ts';
 import { explainForTeam, type SecretReporter, secretReporter, subjectOf } from './report.ts';
 
@@ -34,7 +34,7 @@ export interface ServedSecretsDeps extends EventReporterDeps, Timing {
 
 type Reporter = PodWithSidecar & Writer;
 
-/** A failing Secret that gets its own Events. */
+/** A failing Secret that is reported in its own namespace. */
 export interface ServedSecret {
   /** `NAMESPACE/NAME` */
   readonly secret: string;
@@ -109,6 +109,7 @@ export class ServedSecrets {
       this.#set({ secret, reporter, problems, verifiedAt });
     };
 
+    const isShortened = shortenedIn(failing);
     const due = [...selected.keys()].filter((secret) => this.#get(secret) === undefined);
     for (const known of this.#all().filter((one) => this.#mayUpdate(reporter, one))) {
       const { secret, verifiedAt } = known;
@@ -117,7 +118,7 @@ export class ServedSecrets {
       if (isForTeam(problems ?? [])) {
         if (isSameWriter && clock.now() < verifiedAt + VERIFY_AGAIN_MS) keep(secret, verifiedAt);
         else due.push(secret);
-      } else if (isSameWriter) this.#settle(known, failing, secrets?.has(secret) === true);
+      } else if (isSameWriter) this.#settle(known, problems, isShortened, secrets);
     }
 
     if (clock.now() < state.mayReviewAt) return;
@@ -129,13 +130,14 @@ export class ServedSecrets {
   /** Decides about a Secret for which its writer no longer lists anything to tell the team. */
   #settle(
     served: ServedSecret,
-    { problems, isComplete }: FailingSecrets,
-    isWritten: boolean,
+    problems: readonly SecretProblem[] | undefined,
+    isShortened: (namespace: string) => boolean,
+    written: Expiry['secrets'],
   ): void {
     const { secret } = served;
-    if (problems.get(secret)?.some(hasLostNamespace)) return this.#remove(secret);
-    if (problems.has(secret) || !isComplete) return;
-    if (isWritten) return this.#remove(secret, 'recovered');
+    if (problems?.some(hasLostNamespace)) return this.#remove(secret);
+    if (problems !== undefined || isShortened(namespaceOf(secret))) return;
+    if (written?.has(secret)) return this.#remove(secret, 'recovered');
     // Its entry was removed, or a restarted writer has not got to it yet. The alert ends, but a recovery may follow.
     this.#secrets.get(namespaceOf(secret))?.set(secret, { ...served, problems: [] });
   }
@@ -153,10 +155,12 @@ export class ServedSecrets {
       const namespace = namespaceOf(secret);
       const isShownOnPod = namespace === reporter.namespace && own.every(isSummarized);
       const isServed = !isShownOnPod && this.#deps.scope.includes(namespace);
-      return isServed && worst ? { secret, namespace, reason: worst.reason } : [];
+      return isServed && worst
+        ? { secret, namespace, reason: worst.reason, rank: rankOf(worst) }
+        : [];
     });
     const selected = new Map<string, number>();
-    for (const group of Map.groupBy(served, (one) => `${one.namespace} ${one.reason}`).values()) {
+    for (const group of Map.groupBy(served, (one) => `${one.namespace} ${one.rank}`).values()) {
       const shown = group.filter(
         ({ reason }, index) => index < (REPORTED_BY_PODS[reason].isOutage ? 1 : MAX_FOR_REASON),
       );
@@ -221,7 +225,9 @@ export class ServedSecrets {
     if (!this.#hasRoomFor(secret)) return;
     const neighbors = this.#secrets.get(namespaceOf(secret)) ?? new Map<string, ServedSecret>();
     this.#secrets.set(namespaceOf(secret), neighbors.set(secret, served));
-    this.events.update(subjectOf(secret), problems, this.#deps.clock.now());
+    // The writer puts a VaultSecret's Events on the object.
+    const withEvents = problems.filter(({ entry }) => !entry?.isObject);
+    this.events.update(subjectOf(secret), withEvents, this.#deps.clock.now());
   }
 
   #remove(secret: string, outcome?: 'recovered'): void {

@@ -27,17 +27,20 @@ export function listWriterStatuses(
   isLeader: boolean,
   served: readonly ServedSecret[] = [],
 ): Writers {
-  const matching = Map.groupBy(
-    served.filter(({ secret }) => filter(subjectOf(secret))),
+  const matching = served.filter(({ secret }) => filter(subjectOf(secret)));
+  const byWriter = Map.groupBy(
+    matching,
     ({ reporter }) => `${reporter.namespace}/deployment/${reporter.writer}`,
   );
-  const rank = ({ state }: WriterStatus) => WRITER_STATES.indexOf(state);
+  const rank = ({ isClusterWriter, state }: WriterStatus) =>
+    isClusterWriter ? -1 : WRITER_STATES.indexOf(state);
   const key = ({ namespace, name }: WriterStatus) => `${namespace}/${name}`;
   const all = (findings?.writers ?? [])
     .map(statusOf)
-    .flatMap((status) =>
-      filter(status) ? status : narrowedTo(matching.get(key(status)) ?? [], status),
-    )
+    .flatMap((status) => {
+      const secrets = byWriter.get(key(status)) ?? [];
+      return filter(status) ? withObjects(secrets, status) : narrowedTo(secrets, status);
+    })
     .sort((a, b) => rank(a) - rank(b) || (key(a) < key(b) ? -1 : 1));
   return {
     count: all.length,
@@ -48,12 +51,40 @@ export function listWriterStatuses(
   };
 }
 
+/** The pod of the cluster's writer doesn't have the problems of single VaultSecrets, so they are added here. */
+function withObjects(secrets: readonly ServedSecret[], status: WriterStatus): WriterStatus {
+  const ofTeams = status.isClusterWriter
+    ? inTurns(secrets, status).filter(({ owner }) => owner === 'app')
+    : [];
+  if (ofTeams.length === 0) return status;
+  const state = status.state === 'missing' ? 'missing' : 'failing';
+  return { ...status, state, problems: [...status.problems, ...shortened(ofTeams)] };
+}
+
 /** A filter for a team's namespace shows a writer from another namespace, with only that team's problems. */
 function narrowedTo(secrets: readonly ServedSecret[], status: WriterStatus): WriterStatus[] {
-  const problems = roundRobin(secrets, ({ secret }) => subjectOf(secret).namespace)
-    .flatMap((one) => one.problems.map(problemOf))
-    .slice(0, MAX_SERVED_PROBLEMS);
-  return problems.length === 0 ? [] : [{ ...status, problems }];
+  const problems = shortened(inTurns(secrets, status));
+  const state = status.state === 'missing' ? 'missing' : 'failing';
+  return problems.length === 0 ? [] : [{ ...status, state, problems }];
+}
+
+function inTurns(secrets: readonly ServedSecret[], writer: WriterStatus): WriterProblem[] {
+  return roundRobin(secrets, ({ secret }) => subjectOf(secret).namespace).flatMap(({ problems }) =>
+    problems.map((problem) => problemOf(problem, writer)),
+  );
+}
+
+function shortened(problems: readonly WriterProblem[]): WriterProblem[] {
+  const [next] = problems.slice(MAX_SERVED_PROBLEMS);
+  if (next === undefined) return [...problems];
+  const more = counted(
+    problems.length - MAX_SERVED_PROBLEMS,
+    'more problem is',
+    'more problems are',
+  );
+  const remedy = 'show one namespace with the filter namespace:NAME';
+  const rest = { ...next, entries: [], message: `${more} not shown`, ...remedyFields(remedy) };
+  return [...problems.slice(0, MAX_SERVED_PROBLEMS), rest];
 }
 
 function gapOf({ failure, skipped }: WriterFindings): string | null {
@@ -76,10 +107,13 @@ function statusOf(writer: Writer): WriterStatus {
     namespace: deployment.namespace,
     name: `deployment/${deployment.name}`,
     role: pods[0]?.pod.role ?? '',
+    ...(deployment.isClusterWriter && { isClusterWriter: true }),
     release: deployment.release,
     state: stateOf(writer, reported.size > 0),
     since: downSince === undefined ? null : timeText(downSince),
-    problems: [...(absence ? [absence] : []), ...reported.values()].map(problemOf),
+    problems: [...(absence ? [absence] : []), ...reported.values()].map((one) =>
+      problemOf(one, deployment),
+    ),
   };
 }
 
@@ -90,6 +124,15 @@ function stateOf({ absence, downSince, pods }: Writer, hasProblems: boolean): Wr
   return pods.some(({ isUnchecked }) => !isUnchecked) ? 'ready' : 'unchecked';
 }
 
-function problemOf({ reason, secrets = [], message, remedy }: RunningProblem): WriterProblem {
-  return { reason, entries: secrets, message, ...remedyFields(remedy) };
+function problemOf(
+  { reason, secrets = [], message, remedy, owner }: RunningProblem,
+  { isClusterWriter }: { readonly isClusterWriter?: boolean },
+): WriterProblem {
+  return {
+    reason,
+    entries: secrets,
+    message,
+    ...remedyFields(remedy),
+    ...(isClusterWriter && { owner }),
+  };
 }

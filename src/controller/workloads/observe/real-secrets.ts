@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../shared/base/clock.ts';
 import type { Explanation } from '../../../shared/base/explanation.ts';
+import { roundRobin } from '../../../shared/base/round-robin.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import {
   MAX_DENIED_NAMESPACES,
@@ -120,7 +121,8 @@ export class RealSecrets {
     });
     const denied = new Set<string>();
     let hasNews = false;
-    for (const { secret, change, known } of news) {
+    // Each review is a request, so one team's thousand Secrets must not come before another's change.
+    for (const { secret, change, known } of roundRobin(news, (one) => namespaceOf(one.secret))) {
       const namespace = namespaceOf(secret);
       if (denied.has(namespace) || denied.size >= MAX_DENIED_NAMESPACES) continue;
       const review = await mayPatchSecret(this.#kube, writer, secret).catch(asKubeError);

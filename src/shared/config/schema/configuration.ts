@@ -445,6 +445,12 @@ const HEALING = section('', {
   ),
 });
 
+const REAL_SECRETS = section('', {
+  enabled: toggle(
+    "Follows the cluster's writer of real Secrets, in the controllers' namespace. Requires the permissions to list and watch pods, and to list Deployments, there. The chart sets it when it installs that writer.",
+  ),
+});
+
 const TOKENS = section('', {
   keepAlive: toggle(
     "Renews and revokes the tokens of pods without a sidecar. Requires three additional rules in the controllers' Vault policy.",
@@ -459,6 +465,7 @@ export const SCHEMA = section('', {
   namespaceRoles: z.optional(NAMESPACE_ROLES),
   rollouts: ROLLOUTS,
   healing: HEALING,
+  realSecrets: REAL_SECRETS,
   tokens: TOKENS,
   prometheus: PROMETHEUS,
   health: HEALTH,

@@ -96,6 +96,7 @@ interface ExpiringSecret {
 
 interface MissingWriter
   extends Readonly<Record<'namespace' | 'name' | 'release' | 'selector', string>> {
+  readonly isClusterWriter: boolean;
   readonly isScaledToZero: boolean;
   readonly refusal: string | undefined;
 }
@@ -160,13 +161,18 @@ function remedyWithoutSidecar({ expiringVariables, ignoresExpiry }: ExpiringSecr
 }
 
 function explainAbsence(writer: MissingWriter): Explanation {
-  const { namespace, name, release, selector, isScaledToZero, refusal } = writer;
-  const because = `the Secrets of the release ${release} are not kept up to date, because its writer`;
+  const { namespace, name, release, selector, isClusterWriter, isScaledToZero, refusal } = writer;
+  const because = isClusterWriter
+    ? "no VaultSecret or entry of the access file's secrets is kept up to date, because the cluster's writer"
+    : `the Secrets of the release ${release} are not kept up to date, because its writer`;
   const kubectl = (words: string) => runnable(`kubectl -n ${namespace} ${words}`);
   if (isScaledToZero) {
+    const scale = kubectl(`scale deployment ${name} --replicas=1`);
     return {
       message: `${because} is scaled to zero`,
-      remedy: forNamespaceAdmin`uninstall the release if you no longer need it, or run ${kubectl(`scale deployment ${name} --replicas=1`)}`,
+      remedy: isClusterWriter
+        ? forPlatform`run ${scale}`
+        : forNamespaceAdmin`uninstall the release if you no longer need it, or run ${scale}`,
     };
   }
   if (refusal !== undefined) {
@@ -176,8 +182,12 @@ function explainAbsence(writer: MissingWriter): Explanation {
       remedy: forPlatform`resolve that error, and then run ${kubectl(`rollout restart deployment ${name}`)}`,
     };
   }
+  const describe = kubectl(`describe pods -l ${selector} --show-events`);
   return {
     message: `${because} has no ready pod`,
-    remedy: forApp`find the cause with ${kubectl(`describe pods -l ${selector} --show-events`)}`,
+    // The cluster's writer is unready until it has logged in to Vault, and only its log says why it can't.
+    remedy: isClusterWriter
+      ? forPlatform`find the cause with ${kubectl(`logs deployment/${name}`)} or ${describe}`
+      : forApp`find the cause with ${describe}`,
   };
 }

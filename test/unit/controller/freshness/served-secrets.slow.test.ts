@@ -116,13 +116,17 @@ test("one team's 200 failures hide no other team's Event, alert or status", asyn
   assert.ok(!(await rig.appAlerts()).includes('shop entry-missing'));
 });
 
-test('a list that is too long still has every namespace, and proves no recovery', async () => {
+test('a list that is too long still has every namespace, and proves no recovery in those that it shortens', async () => {
   const rig = new Rig();
   const noise = many(3_000, (index) => failure(`noisy/secret-${index}`));
   const body = rig.bodyOf([...noise, failure('shop/db')]);
   assert.ok(body.length < MAX_FAILING_BYTES + 4_096);
   assert.ok((await rig.hears(body)).includes(STALE));
-  assert.deepEqual(await rig.hears(noise), []);
+  const events = await rig.hears(rig.bodyOf(noise.slice(1), ['noisy/secret-0', 'shop/db']));
+  assert.deepEqual(
+    events.filter((event) => event.endsWith('Current')),
+    [CURRENT],
+  );
 });
 
 test('an outage of 1,500 Secrets causes one Event in each namespace, at two a second', async () => {

@@ -204,7 +204,7 @@ test('one report of 1,500 Secrets in 300 namespaces is followed in full, and the
     secrets
       .take(
         { namespace: 'platform', serviceAccount: 'writer' },
-        parseChanges(encodeChanges(changes)),
+        parseChanges(encodeChanges(changes, 'short')),
       )
       .then(() => secrets.takeNews().size > 0);
   await report();

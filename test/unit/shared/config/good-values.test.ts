@@ -50,6 +50,7 @@ test('the smallest configuration gets the defaults of everything else', () => {
       leaseMounts: [],
     },
     healing: { enabled: false },
+    realSecrets: { enabled: false },
     tokens: { keepAlive: false },
     prometheus: {
       address: undefined,

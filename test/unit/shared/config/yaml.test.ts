@@ -183,7 +183,7 @@ test('a no-break space within quotes is kept', () => {
 });
 
 const TOP_KEYS =
-  'valid keys here are vault, kubernetes, authorization, namespaceRoles, rollouts, healing, tokens, prometheus, health, status, election, cluster, peerPort, raftDir';
+  'valid keys here are vault, kubernetes, authorization, namespaceRoles, rollouts, healing, realSecrets, tokens, prometheus, health, status, election, cluster, peerPort, raftDir';
 
 const UNKNOWN: readonly [text: string, place: string, advice: string][] = [
   [atTheEnd('health: {"<<": {port: 1}}'), '8:10 health.<<', 'valid keys here are port'],

@@ -27,6 +27,15 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [create, patch]
+  {{- if (.Values.realSecrets).enabled }}
+  # For following the cluster's writer, even if this namespace isn't watched.
+  - apiGroups: ['']
+    resources: [pods]
+    verbs: [list, watch]
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -70,7 +70,7 @@ export const WARNINGS = {
   ]),
   'no-writer': row(PLATFORM, () => [
     'a change starts no rollout, because no writer has reported any of the Secrets that the pods use',
-    forPlatform`upgrade the chart vault-secrets, and check its writer with ${runnable('kubernetes-vault status')}; if no writer manages these Secrets, remove the annotation vault-on-change`,
+    forPlatform`check their VaultSecrets or their release of the chart vault-secrets, and the writer with ${runnable('kubernetes-vault status')}; if no writer manages these Secrets, remove the annotation vault-on-change`,
   ]),
   'writer-unverified': row(PLATFORM, ({ refusal }: Refused) => [
     `a changed Secret starts no rollout, because the controllers cannot check who has write access to it (${refusal.message})`,
@@ -135,7 +135,7 @@ export const UNCHECKED = {
   ]),
   'writer-silent': row(APP, () => [
     "no writer has reported one of the workload's real Secrets for 5 minutes, so a change may have gone unnoticed",
-    forApp`check that its writer runs, and still has an entry for it`,
+    forApp`check that its VaultSecret or its entry still exists, and that its writer runs`,
   ]),
 };
 
