@@ -57,16 +57,18 @@ function fieldsIn(nodes: readonly Node[], origins: Origins): NamedField[] {
 
 /** Lists the path of each call in any branch, without its arguments. A computed or invalid path gives undefined. */
 export function possibleRequests(nodes: readonly Node[]): (SecretRequest | undefined)[] {
+  return secretCalls(nodes).map(([, path]) => literalRequest(path));
+}
+
+/** Lists the calls of `secret` and `pkiCert` in any branch. */
+export function secretCalls(nodes: readonly Node[]): Pipe['commands'] {
   return nodes.flatMap((node) => {
     if (!('pipe' in node)) return [];
     const inner = operandsOf(node.pipe).flatMap((one) => ('pipe' in one ? one.pipe : []));
-    const requests = [node.pipe, ...inner]
+    const calls = [node.pipe, ...inner]
       .flatMap(({ commands }) => commands)
-      .filter(([first]) => isSecretFunction(first))
-      .map(([, path]) => literalRequest(path));
-    return 'body' in node
-      ? [...requests, ...possibleRequests([...node.body, ...node.otherwise])]
-      : requests;
+      .filter(([first]) => isSecretFunction(first));
+    return 'body' in node ? [...calls, ...secretCalls([...node.body, ...node.otherwise])] : calls;
   });
 }
 
