@@ -36,16 +36,16 @@ export async function changeWithHelm({
   const doctor = controllers && cleanup.use(new DoctorPod(controllers, deps));
   const isNewConnection =
     !release.current?.hasWorked || changesConnection(release.current.values, values);
-  const isFile = (step: Step) => step.some((change) => 'file' in change);
+  const waitsForHelm = (step: Step) => step.some((one) => 'file' in one || one.waitsForHelm);
 
   const isLoginUntried =
     doctor && isNewConnection && (await tryToReach(doctor, preview.rendering, run, deps));
-  await make(planned.steps.filter((step) => !isFile(step)));
+  await make(planned.steps.filter((step) => !waitsForHelm(step)));
   if (isLoginUntried) await tryToLogIn(doctor, deps);
   await lock.requireHeld();
   await installRelease(installer, planned);
   // Until now, the old file has told the next run which of the release's values were generated.
-  await make(planned.steps.filter(isFile));
+  await make(planned.steps.filter(waitsForHelm));
 
   if (doctor) progress('running the doctor');
   const result = doctor?.run('installed');

@@ -41,10 +41,12 @@ export function droppedValues(
   const { files } = situation;
   const isOwn = (key: Key) => valueAt(files.own?.values, key) !== undefined;
   const isDecided = (name: string) => {
-    const rule = DECIDED_VALUES.find(({ key }) => key === name)?.rule;
-    if (rule !== 'if-given') return rule !== undefined;
+    const decided = DECIDED_VALUES.find(({ key }) => `${name}.`.startsWith(`${key}.`));
+    if (decided?.rule !== 'if-given') return decided !== undefined;
     // The values of a first installation that has failed are in no file, and this run may be their correction.
-    return decisionOn(situation, name) !== undefined || (!current.hasWorked && !files.generated);
+    return (
+      decisionOn(situation, decided.key) !== undefined || (!current.hasWorked && !files.generated)
+    );
   };
   const isExplained = (key: Key) => {
     const [had, will] = [valueAt(current.values, key), valueAt(next, key)];

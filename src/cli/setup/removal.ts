@@ -6,6 +6,7 @@ import {
   isPolicyOfRole,
   namesInVault,
   type SetupPlan,
+  writerRolePath,
 } from '../common/access/plan.ts';
 import { setupRoles } from '../common/access/roles.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
@@ -15,6 +16,7 @@ import { hasMarker } from '../common/configure/policy-text.ts';
 import { Refusal } from '../common/configure/refusal.ts';
 import type { Run } from '../common/configure/situation.ts';
 import {
+  hasOurWriter,
   policyPath,
   readAuthMounts,
   readPolicies,
@@ -40,7 +42,9 @@ export async function planRemoval(
 ): Promise<Removal> {
   const isDryRun = run.dryRun ?? false;
   const names = namesInVault(plan.cluster.name);
-  const logins = setupRoles(plan).flatMap(({ kind, path }) => (kind === 'login' ? path : []));
+  const logins = setupRoles({ ...plan, realSecrets: false }).flatMap(({ kind, path }) =>
+    kind === 'login' ? path : [],
+  );
   await requirePermissions(session, isDryRun, permissionsFor(names, logins));
   const all = await readAuthMounts(session);
   refuseTerraform(
@@ -63,17 +67,10 @@ export async function planRemoval(
     );
   }
 
-  const shared = [names.ownRoleId, names.ownFolder, names.controllers];
-  const policies = (await session.list('sys/policies/acl')).keys.filter(
-    (name) => shared.includes(name) || isPolicyOfRole(names, name),
-  );
-  await requirePermissions(
-    session,
-    isDryRun,
-    policies.map((name) => [policyPath(name), 'read', 'delete']),
-  );
-  const texts = [...(await readPolicies(session, policies))];
+  const texts = await readOwnPolicies(session, names, isDryRun);
   const unmarked = texts.filter(([, text]) => !hasMarker(text));
+  // Vault may have a writer that this access file doesn't.
+  if (texts.some(([name]) => name === names.writer)) logins.push(writerRolePath(names));
   const deletion = (path: string, what: string): Change => ({
     kind: 'delete',
     path,
@@ -102,6 +99,23 @@ export async function planRemoval(
   const use =
     mounts.length > 0 ? await findUse(session, plan, run) : { warnings: [], refusal: undefined };
   return { steps, leftovers: unmarked.length > 0 ? leftovers : [], ...use };
+}
+
+async function readOwnPolicies(
+  session: AdminSession,
+  names: ReturnType<typeof namesInVault>,
+  isDryRun: boolean,
+): Promise<[name: string, text: string][]> {
+  const { keys } = await session.list('sys/policies/acl');
+  const shared = [names.ownRoleId, names.ownFolder, names.controllers];
+  if (await hasOurWriter(session, names, keys)) shared.push(names.writer);
+  const policies = keys.filter((name) => shared.includes(name) || isPolicyOfRole(names, name));
+  await requirePermissions(
+    session,
+    isDryRun,
+    policies.map((name) => [policyPath(name), 'read', 'delete']),
+  );
+  return [...(await readPolicies(session, policies))];
 }
 
 function permissionsFor(

@@ -55,6 +55,15 @@ export const DERIVED_MARKS: Marks = {
   end: '# End of those rules.',
 };
 
+/** Begins the policy of the cluster's writer. */
+export const WRITER_MARK = '# The writer of kubernetes-vault logs in as each namespace or group.';
+
+export const CLOSED_ROLES_MARKS: Marks = {
+  begin:
+    "# It gets no role of kube-system, the controllers' namespace, a service account or the doctor, in any spelling.",
+  end: '# End of those roles.',
+};
+
 export const FORMER_ACCOUNT_MARK =
   '# This service account has no grant any more. Its role stays until no pod has it.';
 

@@ -1,6 +1,7 @@
 import type { KubeconfigChoice } from '../../../shared/kube/api/kubeconfig.ts';
 import type { PolicyApi } from '../../../shared/kube/versions.ts';
 import type { Access } from '../../../shared/wire/access.ts';
+import { CLUSTER_WRITER } from '../../../shared/wire/vault-secret.ts';
 import type { SetupOptions } from './options/options.ts';
 
 /** How `setup` was called. */
@@ -97,8 +98,17 @@ export const SEPARATE_INSTALLATIONS_GUIDE =
 export const CONTROLLERS_ACCOUNT = 'kubernetes-vault';
 /** The controllers' role at the JWT mount. */
 export const CONTROLLERS_ROLE = 'controllers';
-/** Each token is good for one of the two roles only, and not for the API server. */
-export const AUDIENCES = { pods: 'kubernetes-vault', controllers: 'kubernetes-vault-controllers' };
+/** The role of the cluster's writer at the JWT mount. */
+export const WRITER_ROLE = 'writer';
+/** Each token is good for one kind of role only, and not for the API server. */
+export const AUDIENCES = {
+  pods: 'kubernetes-vault',
+  controllers: 'kubernetes-vault-controllers',
+  writer: CLUSTER_WRITER,
+};
+
+/** A layout such as `secret/{namespace}` covers the whole engine, but the manual keeps this folder for all clusters. */
+export const SHARED_FOLDER = 'shared';
 
 /** The mounts and policies of a cluster. */
 export function namesInVault(cluster: string) {
@@ -108,11 +118,16 @@ export function namesInVault(cluster: string) {
     ownRoleId: `${cluster}-own-role-id`,
     ownFolder: `${cluster}-own-folder`,
     controllers: `${cluster}-controllers`,
+    writer: `${cluster}-writer`,
     /** Followed by the role of a namespace, service account or group, this is the policy with its grants. */
     grantsPrefix: `${cluster}-grants.`,
     /** Followed by the role of a service account or group, this is the policy that reads only its role_id. */
     roleIdPrefix: `${cluster}-role-id.`,
   };
+}
+
+export function writerRolePath({ accounts }: ReturnType<typeof namesInVault>): string {
+  return `auth/${accounts}/role/${WRITER_ROLE}`;
 }
 
 /** Whether a policy is one of those that come and go with the entries of the access file. */

@@ -18,9 +18,10 @@ import {
   splitKvPath,
 } from './grant-policies.ts';
 import { COMMAND_MARK, connectionVariables, NO_ROLE_ID_MARK, VARIABLES_MARK } from './marks.ts';
-import { namesInVault } from './plan.ts';
+import { namesInVault, writerRolePath } from './plan.ts';
 import type { KnownToVault, PolicyPlan } from './policy-plan.ts';
-import { creationLimits } from './role-creation.ts';
+import { creationRule } from './role-creation.ts';
+import { writerPolicy } from './writer-policy.ts';
 
 /** The names of the policies that follow from the grants and groups. */
 export function policiesOfRoles(plan: PolicyPlan): string[] {
@@ -56,6 +57,7 @@ path "auth/${pods}/role/${namespace}.*" { capabilities = ["read"] }
 ${[plan.namespace, ...(plan.formerNamespaces ?? [])].flatMap((name) => noRoleIds(pods, name)).join('\n')}`,
     [ownFolder]: ownFolderPolicy(plan, known),
     [controllers]: controllersPolicy(plan, known),
+    ...(plan.realSecrets && { [names.writer]: writerPolicy(plan, known) }),
     ...Object.fromEntries(grantPolicies),
   };
 }
@@ -134,22 +136,15 @@ function rememberedInput({ invocation, vault }: PolicyPlan): string {
   return `${COMMAND_MARK}${invocation.command}\n${VARIABLES_MARK}${given.join(' ')}\n`;
 }
 
-function creationRule(path: string, capabilities: string, policy: string): string {
-  const { required, allowed, denied } = creationLimits(policy);
-  return `path "${path}" {
-  capabilities        = [${capabilities}]
-  required_parameters = ${required}
-  allowed_parameters  = ${allowed}
-  denied_parameters   = ${denied}
-}`;
-}
-
 function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
   const names = namesInVault(plan.cluster.name);
   const { accounts, pods, ownRoleId, ownFolder, controllers, grantsPrefix } = names;
-  const ofAssigned = [`auth/${accounts}/role/+`, `sys/policies/acl/${names.roleIdPrefix}*`]
-    .filter(() => assignedRoles(plan).length > 0)
-    .map((path) => `${rule(path, 'read')}\n`);
+  const ofAssigned = [`auth/${accounts}/role/+`, `sys/policies/acl/${names.roleIdPrefix}*`];
+  const ofWriter = [writerRolePath(names), `sys/policies/acl/${names.writer}`];
+  const optional = [
+    ...(assignedRoles(plan).length > 0 ? ofAssigned : []),
+    ...(plan.realSecrets ? ofWriter : []),
+  ].map((path) => `${rule(path, 'read')}\n`);
   const settings = Object.values(ROLE_SETTING_PATHS).map((path) =>
     rule(`auth/${pods}/role/+/${path}`, 'read'),
   );
@@ -180,7 +175,7 @@ path "sys/policies/acl/${ownRoleId}" { capabilities = ["read"] }
 path "sys/policies/acl/${ownFolder}" { capabilities = ["read"] }
 path "sys/policies/acl/${controllers}" { capabilities = ["read"] }
 path "sys/policies/acl/${grantsPrefix}*" { capabilities = ["read"] }
-${ofAssigned.join('')}# Let the doctor check the shape of each role. None of these paths shows a role_id.
+${optional.join('')}# Let the doctor check the shape of each role. None of these paths shows a role_id.
 path "auth/${pods}/role" { capabilities = ["list"] }
 ${settings.join('\n')}`;
 }

@@ -28,6 +28,8 @@ export type PolicyPlan = Pick<
   | 'groups'
   | 'formerServiceAccounts'
   | 'databaseRoles'
+  | 'realSecrets'
+  | 'secrets'
   | 'invocation'
 > & {
   readonly cluster: { readonly name: string };

@@ -28,6 +28,17 @@ export function creationLimits(policy: string) {
   };
 }
 
+/** @param policy the one that the new roles get */
+export function creationRule(path: string, capabilities: string, policy: string): string {
+  const { required, allowed, denied } = creationLimits(policy);
+  return `path "${path}" {
+  capabilities        = [${capabilities}]
+  required_parameters = ${required}
+  allowed_parameters  = ${allowed}
+  denied_parameters   = ${denied}
+}`;
+}
+
 /** Returns a generated rule as versions before 3.0.0 stored it, with only the first form of each value. */
 export function withoutParsedValues(rule: string): string {
   return rule.replace(/, (?:\d+|\["[^"]+"\])\]/g, ']');

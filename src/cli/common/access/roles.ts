@@ -1,8 +1,15 @@
 /** The roles that Vault should have. `apply` and the Terraform file both write exactly these. */
 import { NAMESPACE_ROLE_LIMITS } from '../../../controller/delivery/namespace-roles.ts';
+import { CLUSTER_WRITER } from '../../../shared/wire/vault-secret.ts';
 import { type AssignedRole, assignedRoles } from './assigned-roles.ts';
 import { grantedNamespaces } from './grant-policies.ts';
-import { AUDIENCES, CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE, namesInVault } from './plan.ts';
+import {
+  AUDIENCES,
+  CONTROLLERS_ACCOUNT,
+  CONTROLLERS_ROLE,
+  namesInVault,
+  WRITER_ROLE,
+} from './plan.ts';
 import type { PolicyPlan } from './policy-plan.ts';
 
 export interface SetupRole {
@@ -39,6 +46,14 @@ export function setupRoles(plan: PolicyPlan): SetupRole[] {
     path: `auth/${names.accounts}/role/${name}`,
     settings: { role_type: 'jwt', ...settings },
   });
+  const ofProgram = (name: typeof CONTROLLERS_ROLE | typeof WRITER_ROLE, account: string) =>
+    login(name, {
+      bound_audiences: [AUDIENCES[name]],
+      user_claim: 'sub',
+      bound_subject: `system:serviceaccount:${plan.namespace}:${account}`,
+      token_policies: [names[name]],
+      token_period: 60 * 60,
+    });
   // The controllers may create only roles without a second policy. Apart from their policies, these are the same as theirs.
   const appRole = (name: string, withGrantsOf: readonly string[]): SetupRole => ({
     kind: 'namespace',
@@ -58,13 +73,8 @@ export function setupRoles(plan: PolicyPlan): SetupRole[] {
         bound_claims: { [NAMESPACE_CLAIM]: plan.namespaces },
       }),
     }),
-    login(CONTROLLERS_ROLE, {
-      bound_audiences: [AUDIENCES.controllers],
-      user_claim: 'sub',
-      bound_subject: `system:serviceaccount:${plan.namespace}:${CONTROLLERS_ACCOUNT}`,
-      token_policies: [names.controllers],
-      token_period: 60 * 60,
-    }),
+    ofProgram(CONTROLLERS_ROLE, CONTROLLERS_ACCOUNT),
+    ...(plan.realSecrets ? [ofProgram(WRITER_ROLE, CLUSTER_WRITER)] : []),
     ...assigned.map((one) =>
       login(one.role, {
         ...roleIdLogin(plan.cluster.name),

@@ -18,7 +18,8 @@ export function setupValues(
   hasVersions: boolean,
   managedBy: 'script' | 'terraform' = 'script',
 ) {
-  const { cluster, vault, namespaces, databaseRoles = [], registry } = plan;
+  const { cluster, vault, namespaces, databaseRoles = [], registry, secrets = {} } = plan;
+  const hasSecrets = Object.keys(secrets).length > 0;
   const { folder, grants, groups } = accessIn(plan);
   const { accounts, pods, ownFolder } = namesInVault(cluster.name);
   const kvEngines = Object.keys(plan.engines ?? {});
@@ -51,6 +52,7 @@ export function setupValues(
       fromVault: true,
       ...(kvEngines.length > 0 && { kvEngines }),
     },
+    ...(plan.realSecrets && { realSecrets: { enabled: true, ...(hasSecrets && { secrets }) } }),
     healing: { enabled: true },
     tokens: { keepAlive: true },
     rollouts: {

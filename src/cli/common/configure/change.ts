@@ -41,7 +41,11 @@ export interface Description {
   readonly details?: readonly string[];
 }
 
-export type Change = Action & Description;
+export type Change = Action &
+  Description & {
+    /** A run that runs Helm makes this change afterwards, because the installed release still depends on the old state. */
+    readonly waitsForHelm?: true;
+  };
 
 /** The changes of a step don't depend on each other. A step begins when the previous one is complete. */
 export type Step = readonly Change[];

@@ -6,6 +6,7 @@ import { setupValues } from '../access/values.ts';
 import { Refusal } from './refusal.ts';
 import type { Situation } from './situation.ts';
 import { FILE_NAMES, lastValues, valueAt } from './values-files.ts';
+import { hasWriterInVault } from './writer.ts';
 
 interface DecidedValue {
   readonly key: string;
@@ -19,6 +20,8 @@ interface DecidedValue {
   readonly rule: 'always' | 'if-given' | 'at-least';
   /** The key that overrides this value only for the pods. */
   readonly forPods?: string;
+  /** The chart's default, for a value that the generated values can leave out. Otherwise, an empty list. */
+  readonly unset?: unknown;
 }
 
 // biome-ignore format: one row for each value
@@ -36,12 +39,20 @@ export const DECIDED_VALUES: readonly DecidedValue[] = [
   { key: 'namespaceRoles.namespaces', source: 'namespaces', rule: 'if-given' },
   { key: 'namespaceRoles.grants', source: 'grants', rule: 'always' },
   { key: 'namespaceRoles.groups', source: 'groups', rule: 'always' },
+  { key: 'realSecrets.enabled', source: 'real-secrets', rule: 'if-given', unset: false },
+  { key: 'realSecrets.secrets', source: 'secrets', rule: 'if-given', unset: {} },
   { key: 'injection.kvEngines', source: 'grants', rule: 'at-least' },
   { key: 'rollouts.leaseMounts', source: 'database-roles', rule: 'at-least' },
 ];
 
 /** What the access file says about a value. Undefined if it leaves the value to the user. */
-export function decisionOn({ plan }: Pick<Situation, 'plan'>, key: string): unknown {
+export function decisionOn(situation: Situation, key: string): unknown {
+  const { plan } = situation;
+  if (key.startsWith('realSecrets.')) {
+    // Without the key, a user may run the writer with a role of their own. But a run that deletes our role has to end it.
+    if (plan.realSecrets === undefined && !hasWriterInVault(situation)) return undefined;
+    return key === 'realSecrets.enabled' ? Boolean(plan.realSecrets) : (plan.secrets ?? {});
+  }
   if (key === 'namespaceRoles.namespaces') return plan.namespaces;
   if (key === 'namespaceRoles.grants') return plan.grants ?? [];
   if (key === 'namespaceRoles.groups') return accessIn(plan).groups;
@@ -57,12 +68,11 @@ export function hasCaElsewhere(values: Fields | undefined): boolean {
 
 /** Returns those decided values that `values` sets differently. */
 export function contradictedIn(values: Fields, situation: Situation): DecidedValue[] {
-  return DECIDED_VALUES.filter(({ key, rule }) => {
+  return DECIDED_VALUES.filter(({ key, rule, unset = [] }) => {
     const [given, decided] = [valueAt(values, key), decisionOn(situation, key)];
     if (decided === undefined || (key === 'vault.ca.pem' && hasCaElsewhere(values))) return false;
     if (rule === 'at-least') return elements(decided).some((one) => !elements(given).includes(one));
-    // The generated values leave an empty list of groups out.
-    return !isSame(given ?? [], decided);
+    return !isSame(given ?? unset, decided);
   });
 }
 

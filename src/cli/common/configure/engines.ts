@@ -3,6 +3,7 @@ import { type Fields, fields } from '../../../shared/base/json.ts';
 import { splitKvPath } from '../access/grant-policies.ts';
 import { pathFlaw, withShortPaths } from '../access/options/rules.ts';
 import type { SetupPlan } from '../access/plan.ts';
+import { pathsOfSecrets } from '../access/secret-sources.ts';
 import { Refusal } from './refusal.ts';
 
 interface Engine {
@@ -51,7 +52,7 @@ export function hasVersions(engines: Engines, { kv }: SetupPlan): boolean {
 }
 
 /**
- * Returns the plan as if the access file had listed every KV engine of its grants under `engines`.
+ * Returns the plan as if the access file had listed every KV engine of its grants and `secrets` under `engines`.
  * @throws Refusal with every path that doesn't fit Vault's engines
  */
 export function withEngines(plan: SetupPlan, engines: Engines, vaultCli: string): SetupPlan {
@@ -63,8 +64,10 @@ export function withEngines(plan: SetupPlan, engines: Engines, vaultCli: string)
         .map((path) => ({ path, access, engine: engineOf(engines, path) })),
     ),
   );
+  const ofSecrets = pathsOfSecrets(plan.secrets).filter((path) => !splitKvPath(plan, path));
+  const used = [...unknown, ...ofSecrets.map((path) => ({ engine: engineOf(engines, path) }))];
   const found = Object.fromEntries(
-    unknown.flatMap(({ engine }) => (engine?.kvVersion ? [[engine.mount, engine.kvVersion]] : [])),
+    used.flatMap(({ engine }) => (engine?.kvVersion ? [[engine.mount, engine.kvVersion]] : [])),
   );
   const complete = { ...plan, engines: { ...plan.engines, ...found } };
   const problems = [
@@ -75,6 +78,12 @@ export function withEngines(plan: SetupPlan, engines: Engines, vaultCli: string)
       const flaw = pathFlaw(complete, path, access);
       return flaw ? `The granted path ${path} ${flaw.message}: ${flaw.remedy}.` : [];
     }),
+    ...ofSecrets
+      .filter((path) => engineOf(engines, path) === undefined)
+      .map(
+        (path) =>
+          `"secrets" names ${path}, and Vault has no secrets engine there. Correct the path, or enable the engine first.`,
+      ),
     ...(plan.databaseRoles ?? [])
       .filter((mount) => !engines.has(mount) || engines.get(mount)?.kvVersion)
       .map(

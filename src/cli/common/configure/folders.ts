@@ -6,10 +6,9 @@ import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/nam
 import { ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { describedLayout, EARLIER_RULE, EARLIER_RULES, groupsMarkedIn } from '../access/marks.ts';
 import { FORMS } from '../access/options/names.ts';
-import { namesInVault, type SetupPlan } from '../access/plan.ts';
+import { namesInVault, type SetupPlan, SHARED_FOLDER } from '../access/plan.ts';
 import { parsePolicy } from '../access/policy-parser.ts';
 import { engineOf, kvPath } from './engines.ts';
-import { SHARED_FOLDER } from './granted.ts';
 import { pathOf, rulesIn } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
 import type { Situation } from './situation.ts';

@@ -8,16 +8,29 @@ import {
   ownerOfRole,
   serviceAccountRole,
 } from '../../../shared/wire/role-name.ts';
-import type { SetupPlan } from '../access/plan.ts';
+import { accessIn, type SetupPlan } from '../access/plan.ts';
 import { indexByPath } from '../access/policy-matching.ts';
+import { pathsOfSecrets } from '../access/secret-sources.ts';
+import { shortPath } from '../access/writer-policy.ts';
 
 export interface Granted {
-  /** The role that gets the path, or `EVERY_NAMESPACE`. */
+  /** The role that gets the path, `EVERY_NAMESPACE` or `THE_WRITER`. */
   readonly role: string;
   /** The key in the access file. */
-  readonly key: 'read' | 'write' | 'folder' | 'database-roles';
+  readonly key: 'read' | 'write' | 'folder' | 'database-roles' | 'secrets';
   /** As in a grant, so without the `data/` of KV version 2. */
   readonly path: string;
+}
+
+/** Stands for the cluster's writer, in place of a role. */
+export const THE_WRITER = '(writer)';
+
+/** What the access file opens, including the paths that the writer copies into namespaces. */
+export function grantedIn(plan: SetupPlan): Granted[] {
+  const ofSecrets = pathsOfSecrets(plan.secrets).map(
+    (path): Granted => ({ role: THE_WRITER, key: 'secrets', path: shortPath(plan, path) }),
+  );
+  return [...grantedBy({ ...accessIn(plan), databaseRoles: plan.databaseRoles }), ...ofSecrets];
 }
 
 type Source = Pick<SetupPlan, 'grants' | 'groups' | 'databaseRoles'>;
@@ -77,6 +90,7 @@ export function needsOtherPolicies({ key, path }: Granted): boolean {
 /** Where the path is in the access file, for a message. */
 export function describeGranted({ role, key, path }: Granted): string {
   if (key === 'database-roles') return `database-roles: ${databaseMountOf(path)}`;
+  if (key === 'secrets') return `secrets: ${path}`;
   const owner = ownerOfRole(role);
   if (owner.kind === 'group')
     return `${key}: ${key === 'folder' ? path.slice(0, -2) : path}, for the group ${owner.name}`;
@@ -84,9 +98,6 @@ export function describeGranted({ role, key, path }: Granted): string {
     return `${key}: ${path}, for the service account ${owner.namespace}/${owner.name}`;
   return `${key}: ${path}, for ${role === EVERY_NAMESPACE ? 'every namespace' : `the namespace ${role}`}`;
 }
-
-/** A layout such as `secret/{namespace}` covers the whole engine, but the manual keeps this folder for all clusters. */
-export const SHARED_FOLDER = 'shared';
 
 export const WHOLE_ENGINE_ADVICE =
   'Pods could reconfigure such an engine, or sign a CA of their own in it. Grant only the paths that they use, such as pki/issue/shop or pki/issue/*.';

@@ -3,7 +3,7 @@
  * an installation can always be upgraded, and a grant always be removed.
  */
 import { EVERY_NAMESPACE } from '../../../shared/wire/access.ts';
-import { accessIn, namesInVault } from '../access/plan.ts';
+import { namesInVault, SHARED_FOLDER } from '../access/plan.ts';
 import { parsePolicy } from '../access/policy-parser.ts';
 import { engineOf, kvPath } from './engines.ts';
 import { foldersReachedBy, unreadPolicies, unsharedClusters, withPlaceholder } from './folders.ts';
@@ -11,10 +11,10 @@ import {
   databaseMountOf,
   describeGranted,
   type Granted,
-  grantedBy,
+  grantedIn,
   needsOtherPolicies,
   newAmong,
-  SHARED_FOLDER,
+  THE_WRITER,
   WHOLE_ENGINE_ADVICE,
 } from './granted.ts';
 import { listed, Refusal } from './refusal.ts';
@@ -22,9 +22,7 @@ import type { Situation } from './situation.ts';
 import { policyPath } from './vault-state.ts';
 
 export function refuseNewGrants(situation: Situation): void {
-  const { plan } = situation;
-  const wanted = grantedBy({ ...accessIn(plan), databaseRoles: plan.databaseRoles });
-  const added = newAmong(wanted, grantedInVault(situation));
+  const added = newAmong(grantedIn(situation.plan), grantedInVault(situation));
   const lines = [...wholeEngines(situation, added), ...otherClusters(situation, added)];
   if (lines.length > 0) throw new Refusal(...lines);
   refuseUnreadClusters(situation, added);
@@ -34,6 +32,7 @@ function grantedInVault(situation: Situation): Granted[] {
   const { names, vault } = situation;
   return [...vault.policies].flatMap(([name, policy]) => {
     if (name === names.ownFolder) return grantedInPolicy(situation, EVERY_NAMESPACE, policy);
+    if (name === names.writer) return grantedInPolicy(situation, THE_WRITER, policy);
     if (!name.startsWith(names.grantsPrefix)) return [];
     return grantedInPolicy(situation, name.slice(names.grantsPrefix.length), policy);
   });

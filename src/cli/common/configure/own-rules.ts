@@ -5,6 +5,7 @@
  */
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import {
+  CLOSED_ROLES_MARKS,
   DERIVED_MARKS,
   EARLIER_RULE,
   NO_ROLE_ID_MARK,
@@ -25,6 +26,7 @@ export function refuseLostRules(situation: Situation, name: string, text: string
     ...rulesIn(text),
     ...denialsForControllers(situation, stored),
     ...rulesBetween(DERIVED_MARKS, stored),
+    ...rulesBetween(CLOSED_ROLES_MARKS, stored),
   ];
   const lost = rulesNotIn(kept, rulesAboveMarker(stored));
   if (lost.length === 0) return;
@@ -79,6 +81,11 @@ function generatedRules(
   if (name === names.ownFolder) {
     const shared = new Set(rulesBetween(SHARED_MARKS, vault.policies.get(name)).map(pathOf));
     return reads((path) => path.includes('metadata.role_name') || shared.has(path));
+  }
+  if (name === names.writer) {
+    const onRoles = ['+', '+/secret-id'].map((path) => `auth/${names.pods}/role/${path}`);
+    return (rule) =>
+      READING.test(rule) || (onRoles.includes(pathOf(rule)) && !rule.includes('"deny"'));
   }
   if (name !== names.controllers) return reads(() => true);
   const prefixes = [

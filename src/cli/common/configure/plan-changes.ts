@@ -40,6 +40,7 @@ import { refuseTooLarge } from './size-limits.ts';
 import { planValues, refuseOtherClustersValues, type ValuesPlan } from './values.ts';
 import { readValuesFiles, requireWritable } from './values-files.ts';
 import { ignoreDenial, readVault, requirePermissions } from './vault-state.ts';
+import { writerRemoval } from './writer.ts';
 
 export interface Planned {
   readonly situation: Situation;
@@ -136,6 +137,7 @@ function stepsFor(
     [...roles.changes.filter((change) => !createsLogin(change)), ...roleDeletions(situation)],
     policies.changes,
     keys?.kind === 'write' ? [keys] : [],
+    ...writerRemoval(situation),
     ...values.changes.map((change) => [change]),
   ];
   const noteOnVersion = `${plan.kv}/ is a KV engine of version 1. Rollouts need version 2, and stay off.`;

@@ -36,8 +36,9 @@ export function formerGrants({ plan, names, vault }: Situation): string[] {
   );
 }
 
-export function refuseUnmarkedPolicies({ names, vault }: Situation): void {
+export function refuseUnmarkedPolicies({ plan, names, vault }: Situation): void {
   const shared = [names.ownRoleId, names.ownFolder, names.controllers];
+  if (plan.realSecrets) shared.push(names.writer);
   for (const [name, text] of vault.policies) {
     if (hasMarker(text) || !(shared.includes(name) || isPolicyOfRole(names, name))) continue;
     if (!vault.mounts.has(names.accounts) && !vault.mounts.has(names.pods))
@@ -111,6 +112,8 @@ export function planPolicies(situation: Situation): { changes: Change[]; folderP
 function worthShowing({ names, vault, run }: Situation, name: string, lines: string[]): string[] {
   if (run.dryRun || name.startsWith(names.grantsPrefix)) return lines;
   // The first text of the other policies is the same for every cluster.
+  if (name === names.writer && !vault.policies.has(name))
+    return lines.filter((line) => /^ {2}> path "(?!auth\/)/.test(line));
   if (!vault.policies.has(name)) return name === names.ownFolder ? sharedGrantsIn(lines) : [];
   if (name !== names.controllers) return lines;
   const lost = lines.filter((line) => line.startsWith('  <'));

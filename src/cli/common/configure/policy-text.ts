@@ -15,6 +15,12 @@ export function textBelowMarker(policy: string | undefined): string {
   return lines.slice(markerIn(lines) + 1).join('\n');
 }
 
+/** The marker, and the user's rules below it. */
+export function fromMarker(policy: string): string {
+  const lines = linesOf(policy);
+  return lines.slice(markerIn(lines)).join('\n');
+}
+
 export function rulesAboveMarker(policy: string | undefined): string[] {
   const lines = linesOf(policy);
   return rulesIn(lines.slice(0, markerIn(lines)).join('\n'));

@@ -4,6 +4,7 @@ import { elements, type Fields, fields } from '../../../shared/base/json.ts';
 import { groupOf } from '../../../shared/wire/access.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
 import { isAssignedRole, ownerOfRole, TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
+import { CLUSTER_WRITER } from '../../../shared/wire/vault-secret.ts';
 import { CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE } from '../access/plan.ts';
 import { NAMESPACE_CLAIM, type SetupRole, setupRoles } from '../access/roles.ts';
 import type { Change } from './change.ts';
@@ -93,7 +94,14 @@ function asUpdate({ role_type, bound_claims_type }: Fields, updates: Fields): Fi
   return { role_type, bound_claims_type, ...updates };
 }
 
-const OUR_SUBJECT = new RegExp(`^system:serviceaccount:.*:${CONTROLLERS_ACCOUNT}$`);
+/** The controllers and the writer keep their service accounts' names when they move to another namespace. */
+function isMovedAccount(has: unknown, wanted: unknown): boolean {
+  const accountIn = (subject: unknown) =>
+    /^system:serviceaccount:.*:(.+)/.exec(String(subject))?.[1];
+  return [CONTROLLERS_ACCOUNT, CLUSTER_WRITER].some(
+    (account) => accountIn(has) === account && accountIn(wanted) === account,
+  );
+}
 
 /** Returns undefined if the setting stays as it is. */
 function newSetting(
@@ -112,7 +120,7 @@ function newSetting(
     const list = [...elements(has).filter((one) => !gone.includes(String(one))), ...lacking];
     return isDeepStrictEqual(list, elements(has)) ? undefined : list;
   }
-  if (name === 'bound_claims_type' || (name === 'bound_subject' && OUR_SUBJECT.test(String(has))))
+  if (name === 'bound_claims_type' || (name === 'bound_subject' && isMovedAccount(has, wanted)))
     return wanted;
   const isOwnLimit = name === 'token_period' || (/_(?:ttl|uses)$/.test(name) && Number(has) > 0);
   if (isOwnLimit) return undefined;

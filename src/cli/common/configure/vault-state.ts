@@ -3,8 +3,8 @@ import { type Fields, fields, text } from '../../../shared/base/json.ts';
 import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { isAssignedRole, ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { assignedRoles } from '../access/assigned-roles.ts';
-import { TERRAFORM_SUFFIX } from '../access/marks.ts';
-import { isPolicyOfRole, namesInVault, type SetupPlan } from '../access/plan.ts';
+import { POLICY_MARKER, TERRAFORM_SUFFIX, WRITER_MARK } from '../access/marks.ts';
+import { isPolicyOfRole, namesInVault, type SetupPlan, writerRolePath } from '../access/plan.ts';
 import { policiesOfRoles } from '../access/policies.ts';
 import { setupRoles } from '../access/roles.ts';
 import type { AdminSession } from '../caller/admin-session.ts';
@@ -46,6 +46,7 @@ export async function readVault(
     names.ownRoleId,
     names.ownFolder,
     names.controllers,
+    ...(plan.realSecrets ? [names.writer] : []),
     ...policiesOfRoles(plan),
   ]);
   const listsRoles = !(plan.namespaces?.includes('*') ?? true) || Boolean(plan.groups?.length);
@@ -71,13 +72,12 @@ export async function readVault(
     names,
     'Run kubernetes-vault setup with --output terraform, and apply that file.',
   );
-  const former = policyNames.filter((one) => isPolicyOfRole(names, one) && !wanted.has(one));
-  const toDelete = former.map((name): Permission => [policyPath(name), 'read', 'update', 'delete']);
-  const formerRoles = assignedRolePaths(assignedRolesIn(former, names), names);
-  await requirePermissions(vault, isDryRun, [
-    ...toDelete,
-    ...formerRoles.map((path): Permission => [path, 'read', 'delete']),
-  ]);
+  const { former, formerRoles } = await findUnwanted(
+    vault,
+    plan,
+    isDryRun,
+    policyNames.filter((name) => !wanted.has(name)),
+  );
 
   const own = [...policyNames.filter((name) => wanted.has(name)), ...former];
   const inMounts = withNamespacesRoles([...rolePaths, ...formerRoles], names.pods).filter((path) =>
@@ -99,6 +99,38 @@ export async function readVault(
     namespaceRoles: namespaceRoles?.keys ?? [],
     keyConfig: keyConfig ?? {},
   };
+}
+
+/** The policies and roles that earlier runs have created for entries that the access file no longer has. */
+async function findUnwanted(
+  vault: AdminSession,
+  plan: SetupPlan,
+  isDryRun: boolean,
+  otherPolicies: readonly string[],
+) {
+  const names = namesInVault(plan.cluster.name);
+  const former = otherPolicies.filter((one) => isPolicyOfRole(names, one));
+  const isWriterRemoved = await hasOurWriter(vault, names, otherPolicies);
+  if (isWriterRemoved) former.push(names.writer);
+  const toDelete = former.map((name): Permission => [policyPath(name), 'read', 'update', 'delete']);
+  const formerRoles = assignedRolePaths(assignedRolesIn(former, names), names);
+  if (isWriterRemoved) formerRoles.push(writerRolePath(names));
+  await requirePermissions(vault, isDryRun, [
+    ...toDelete,
+    ...formerRoles.map((path): Permission => [path, 'read', 'delete']),
+  ]);
+  return { former, formerRoles };
+}
+
+/** A policy of that name may be the user's own, and the token need not be able to read it then. */
+export async function hasOurWriter(
+  vault: AdminSession,
+  { writer }: ReturnType<typeof namesInVault>,
+  policyNames: readonly string[],
+): Promise<boolean> {
+  if (!policyNames.includes(writer)) return false;
+  const policies = await readPolicies(vault, [writer]).catch(ignoreDenial);
+  return [WRITER_MARK, POLICY_MARKER].some((mark) => policies?.get(writer)?.includes(mark));
 }
 
 /** A service account's role takes over what the user has added to its namespace's role. */

@@ -4,6 +4,7 @@ import { splitKvPath } from '../../common/access/grant-policies.ts';
 import { clusterMark, SETUP_MARK } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 import { NAMESPACE_CLAIM } from '../../common/access/roles.ts';
+import { pathsOfSecrets } from '../../common/access/secret-sources.ts';
 import { terraformName } from './names.ts';
 import { block, Expression, quoted, withRemedy } from './syntax.ts';
 
@@ -161,11 +162,13 @@ function otherEngines(plan: SetupPlan): Condition[] {
     ...read,
     ...write,
   ]);
-  return [...new Set(paths)]
+  return [...new Set([...paths, ...pathsOfSecrets(plan.secrets)])]
     .filter((path) => splitKvPath(plan, path) === undefined)
     .map((path) => ({
       holds: `anytrue([for mount, engine in ${DATA} : startswith(${quoted(`${path}/`)}, mount) && !${isKv('engine')}])`,
-      otherwise: `A grant names ${path}, where Vault has either no engine or a KV engine. Create the engine first. A KV engine belongs under "engines" in the file of setup, and its paths under "read".`,
+      otherwise: paths.includes(path)
+        ? `A grant names ${path}, where Vault has either no engine or a KV engine. Create the engine first. A KV engine belongs under "engines" in the file of setup, and its paths under "read".`
+        : `"secrets" names ${path}, where Vault has either no engine or a KV engine. Create the engine first. A KV engine belongs under "engines" in the access file.`,
     }));
 }
 

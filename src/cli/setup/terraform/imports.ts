@@ -1,10 +1,10 @@
 /**
  * The part of the Terraform file that takes over what apply has created. The generic endpoints, and the
- * policies and roles of grants and groups, need no import, because creating them overwrites what is there, and a new grant has nothing to import.
+ * policies and roles of grants, groups and the writer, need no import, because creating them overwrites what is there, and a new grant has nothing to import.
  */
 import { isAssignedRole } from '../../../shared/wire/role-name.ts';
 import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
-import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
+import { namesInVault, type SetupPlan, WRITER_ROLE } from '../../common/access/plan.ts';
 import { policiesOfRoles } from '../../common/access/policies.ts';
 import { setupRoles } from '../../common/access/roles.ts';
 import { type Check, checkPath, DATA, dataOf, descriptionIn } from './checks.ts';
@@ -30,7 +30,7 @@ export function terraformImports(plan: SetupPlan, usesDiscovery: boolean): strin
     imported(mountAddress(plan, 'pods'), names.pods),
     ...policies.map((policy) => imported(`vault_policy.${policyName(plan, policy)}`, policy)),
     ...setupRoles(plan)
-      .filter(({ kind, name }) => kind === 'login' && !isAssignedRole(name))
+      .filter(({ kind, name }) => kind === 'login' && !isAssignedRole(name) && name !== WRITER_ROLE)
       .map((role) => imported(loginRoleAddress(plan, role), role.path)),
     ...checks.map(({ text }) => text),
   ];

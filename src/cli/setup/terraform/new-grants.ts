@@ -5,15 +5,15 @@
 import { elements, fields, listOf } from '../../../shared/base/json.ts';
 import { splitKvPath } from '../../common/access/grant-policies.ts';
 import { GROUP_MARK } from '../../common/access/marks.ts';
-import { accessIn, type SetupPlan } from '../../common/access/plan.ts';
+import { type SetupPlan, SHARED_FOLDER } from '../../common/access/plan.ts';
 import {
   databaseMountOf,
   describeGranted,
   type Granted,
   grantedBy,
+  grantedIn,
   needsOtherPolicies,
   newAmong,
-  SHARED_FOLDER,
   WHOLE_ENGINE_ADVICE,
 } from '../../common/configure/granted.ts';
 import type { Installation } from '../../common/configure/installation.ts';
@@ -45,7 +45,7 @@ export function appliedGrants(plan: SetupPlan, installation: Installation | unde
 }
 
 export function newGrantChecks(plan: SetupPlan, applied: Applied): Check[] {
-  const wanted = grantedBy({ ...accessIn(plan), databaseRoles: plan.databaseRoles });
+  const wanted = grantedIn(plan);
   const added = applied === 'unknown' ? wanted : newAmong(wanted, applied);
   if (added.length === 0) return [];
   // If nothing else tells, only a first installation or a new folder is certain to be new.

@@ -76,7 +76,9 @@ function assignments(attributes: Attributes): string {
   const runs: { key: string; code: string }[][] = [[]];
   for (const [name, value] of Object.entries(attributes)) {
     if (value === undefined) continue;
-    const line = { key: /^[a-z_][\w-]*$/i.test(name) ? name : quoted(name), code: literal(value) };
+    // An object that begins with the word `for` would be a loop.
+    const isWord = /^[a-z_][\w-]*$/i.test(name) && name !== 'for';
+    const line = { key: isWord ? name : quoted(name), code: literal(value) };
     if (line.code.includes('\n')) runs.push([line], []);
     else runs.at(-1)?.push(line);
   }

@@ -18,6 +18,7 @@ import { type Applied, newGrantChecks } from './new-grants.ts';
 import { noNewOverlap, sharedFolders } from './shared-folders.ts';
 import { block, call, Expression, heredoc, interpolated, withRemedy } from './syntax.ts';
 import { usedFolderChecks } from './used-folder.ts';
+import { writerChecks } from './writer.ts';
 
 export interface TerraformOptions extends Installation {
   /** Takes over what apply has created. Such a file fails on a Vault that apply has not set up. */
@@ -30,6 +31,7 @@ export function setupTerraform(plan: SetupPlan, options: TerraformOptions = {}):
     ...vaultChecks(plan, options),
     noNewOverlap(plan),
     ...newGrantChecks(plan, options.applied ?? []),
+    ...writerChecks(plan, options.imports),
     ...usedFolderChecks(plan, hasVersions(plan) ? `${plan.kv}/metadata` : plan.kv),
   ];
   const parts = [

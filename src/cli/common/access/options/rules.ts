@@ -14,6 +14,7 @@ import { splitKvPath } from '../grant-policies.ts';
 import { groupProblems } from './group-rules.ts';
 import { FORMS, isVaultsOwn } from './names.ts';
 import type { Contradiction, SetupOptions } from './options.ts';
+import { secretProblems, secretWarnings } from './secret-rules.ts';
 
 /** What decides how a granted path is read. */
 type PathOptions = Pick<
@@ -48,6 +49,7 @@ export function contradictions(options: SetupOptions): Contradiction[] {
       ...groupProblems(options, group, index),
       ...pathProblems(options, group, ['groups', index]),
     ]),
+    ...secretProblems(options),
   ];
 }
 
@@ -299,7 +301,8 @@ export function withShortPaths<Options extends PathOptions>(options: Options): O
 }
 
 /** Options that are valid, and probably not what was meant. */
-export function optionWarnings({ kv, folder, namespaces = [] }: SetupOptions): string[] {
+export function optionWarnings(options: SetupOptions): string[] {
+  const { kv, folder, namespaces = [] } = options;
   const result = `so the namespace shop will read ${kv}/${namespaceFolder(folder, 'shop')}/, as vault kv get writes it`;
   const prefix = [kv, 'data'].find((one) => isBelow(`${folder}/`, one));
   const isOpen = hasPlaceholder(folder) && namespaces.includes('*');
@@ -310,5 +313,6 @@ export function optionWarnings({ kv, folder, namespaces = [] }: SetupOptions): s
       `NAMESPACE is not a placeholder, ${result}. If you don't mean that, write {namespace}`,
     isOpen &&
       `every namespace gets a role, so anyone who creates a namespace "prod" can read ${kv}/${namespaceFolder(folder, 'prod')}. List the namespaces instead of *`,
+    ...secretWarnings(options),
   ].filter((warning) => warning !== false);
 }

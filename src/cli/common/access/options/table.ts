@@ -4,6 +4,7 @@
  *
  * A new option `my-key` arrives as `plan.myKey`, for example in ../values.ts. Use it there, test it, and run `make generate`.
  */
+import { secretEntries } from './secret-entries.ts';
 import * as types from './types.ts';
 
 /** As the pods' CA, this word means that a public CA has issued Vault's certificate. */
@@ -107,9 +108,23 @@ export const OPTIONS = {
       'The mount paths of the database secrets engines in which each namespace can use [every role named `NAMESPACE.*`](../how-to/database.md#give-every-namespace-its-database-roles) without a grant',
     key: { example: '[database]' },
   }),
+  'real-secrets': option({
+    type: types.onOrOff,
+    help: "install the cluster's writer, which gives each VaultSecret a real Secret",
+    reference:
+      "Installs the cluster's writer, which gives each VaultSecret [a real Secret](../how-to/real-secrets.md)",
+    key: { example: 'true' },
+  }),
+  secrets: option({
+    type: secretEntries,
+    help: 'real Secrets that the writer puts into namespaces',
+    reference:
+      '[Real Secrets](#secrets) that the writer puts into namespaces. Requires `real-secrets`',
+    key: { example: "{ registry: { from: secret/shared/registry, namespaces: ['*'] } }" },
+  }),
   engines: option({
     type: types.kvVersions,
-    help: 'only for Terraform: the version (1 or 2) of each additional KV engine that a grant uses, and of the `kv` mount if it is KV v1',
+    help: 'only for Terraform: the version (1 or 2) of each additional KV engine that a grant or `secrets` uses, and of the `kv` mount if it is KV v1',
     key: { example: '{ legacy: 1, teams/kv: 2 }' },
   }),
   'share-folders-with': option({
