@@ -58,6 +58,7 @@ export async function examineKubernetes(deps: DoctorDeps): Promise<Kubernetes> {
     : [
         ...rightsOfController(settings.kubernetes, settings.election.kind),
         ...rightsToStopPods(settings),
+        ...rightsToFollowWriter(settings),
       ];
   findings.push(...(await Promise.all(rights.map((right) => examineRight(controller, right)))));
   // The other checks are still useful with missing permissions.
@@ -179,6 +180,17 @@ function rightsToStopPods({
     { verb: 'list', group: '', resource: 'resourcequotas', namespace, without },
     { verb: 'list', group: 'policy', resource: 'poddisruptionbudgets', namespace, without },
   ];
+}
+
+function rightsToFollowWriter({ kubernetes, realSecrets }: ControllerSettings): Right[] {
+  // The rights for the watched namespaces cover the controllers' own, unless there is only one.
+  if (!realSecrets.enabled || kubernetes.watch.kind !== 'one') return [];
+  const namespace = kubernetes.serviceNamespace;
+  const without = "the leader cannot follow the cluster's writer";
+  return [
+    ...each(['list', 'watch'], { group: '', resource: 'pods', namespace, without }),
+    { verb: 'list', group: 'apps', resource: 'deployments', namespace, without },
+  ].map((right) => ({ ...right, subject: `${right.verb} ${right.resource} in ${namespace}` }));
 }
 
 function each(verbs: readonly string[], right: Omit<Right, 'verb'>): Right[] {

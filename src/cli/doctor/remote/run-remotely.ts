@@ -17,12 +17,14 @@ import {
   SearchError,
   USUAL_SELECTOR,
 } from '../../common/controllers/finder.ts';
+import { findingName, hasFailed } from '../../common/findings/report.ts';
 import type { DoctorCommand } from '../deps.ts';
 import type { Finding } from '../finding.ts';
 import { type Progress, startProgress } from '../progress.ts';
 import { type DoctorEnvironment, EXIT, printReport } from '../run-doctor.ts';
 import { type ControllerContainer, controllerContainer } from './controller-container.ts';
 import { networkObjects } from './network-objects.ts';
+import { examineRealSecrets, examineVaultSecretsOf } from './vault-secrets.ts';
 import { examineWorkloads } from './workloads.ts';
 
 interface RemoteEnvironment extends DoctorEnvironment {
@@ -65,8 +67,15 @@ function explainFailure(error: unknown, choice: ControllerChoice): string {
 async function examine(
   command: DoctorCommand,
   choice: ControllerChoice,
-  { clock, complain, showsProgress, connect }: RemoteEnvironment,
+  environment: RemoteEnvironment,
 ): Promise<Report> {
+  const { clock, complain, showsProgress } = environment;
+  // Each new client would run the kubeconfig's login command again.
+  let client: KubeClient | undefined;
+  const connect = () => {
+    client ??= environment.connect();
+    return client;
+  };
   const finder = new ControllerFinder(choice, 'doctor', new AbortController().signal);
   // The search comes before the progress line, because kubectl may ask the user to log in.
   const containers = (await finder.find()).map(controllerContainer);
@@ -76,8 +85,12 @@ async function examine(
 
   const output = { complain, showsProgress: showsProgress && command.output !== 'json' };
   using progress = startProgress(undefined, clock, output);
+  const ofPod = command.pod && (await examineVaultSecretsOf(connect, command.pod));
+  const own = ofPod?.findings ?? [];
+  const ownCode = hasFailed(own) ? EXIT.failed : EXIT.fine;
+  if (ofPod?.needsNothingElse) return { findings: own, code: ownCode };
   const input = command.pod && (await networkObjects(command, finder, progress.note));
-  const workloads = command.pod ? [] : examineWorkloads(connect);
+  const ofCluster = command.pod ? [] : [examineWorkloads(connect), examineRealSecrets(connect)];
   const failures: string[] = [];
   // The pod of a dead node still looks as if it were running.
   for (const container of running.toSorted((a, b) => Number(b.isReady) - Number(a.isReady))) {
@@ -86,12 +99,19 @@ async function examine(
     const { findings } = fieldsIn(stdout);
     if (Array.isArray(findings)) {
       const stopped = containers.flatMap(({ problem }) => problem ?? []);
-      return { findings: [...findings, ...stopped.map(asWarning), ...(await workloads)], code };
+      const more = [...stopped.map(asWarning), ...(await Promise.all(ofCluster)).flat()];
+      return { findings: [...merged(findings, own), ...more], code: Math.max(code, ownCode) };
     }
     if (isForbidden(stderr)) throw finder.missingPermission('run a command in a controller');
     failures.push(`${nameOf(container.pod)}: ${stderr || 'the doctor printed no report'}`);
   }
   throw new Error(['cannot run the doctor in a controller', ...failures].join('\n  '));
+}
+
+/** A VaultSecret's status says more than the leader knows about the same Secret. */
+function merged(findings: readonly Finding[], own: readonly Finding[]): Finding[] {
+  const problems = own.filter(({ result }) => result !== 'ok').map(findingName);
+  return [...findings.filter((one) => !problems.includes(findingName(one))), ...own];
 }
 
 /** No app depends on one controller while another one runs. */
