@@ -29,6 +29,13 @@ const CAUSES: Readonly<Record<string, Partial<WriterDeployment>>> = {
       'pods "web-writer-7d4b9c6f5-x2k8p" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10',
   },
   'scaled-to-zero': { isScaledToZero: true },
+  'cluster-writer': {
+    isClusterWriter: true,
+    namespace: 'kubernetes-vault',
+    name: 'kubernetes-vault-writer',
+    release: 'kubernetes-vault',
+    instance: 'kubernetes-vault',
+  },
 };
 
 export const WRITERS: readonly Section[] = [
