@@ -9,6 +9,7 @@ import { encodeFailing, LIST_FAILING_HEADER } from '../../../src/shared/wire/fai
 import { LIST_SECRETS_HEADER } from '../../../src/shared/wire/secret-changes.ts';
 import { PROBE_WARNING_PREFIX } from '../../../src/shared/wire/secret-problem.ts';
 import { encodeToken } from '../../../src/shared/wire/termination.ts';
+import { CLUSTER_WRITER_PORT } from '../../../src/shared/wire/vault-secret.ts';
 import { NO_VERSION, type VersionReport } from '../../../src/shared/wire/versions.ts';
 import { sendJson } from '../../embedded/exchange.ts';
 import { serveHttp } from '../../embedded/http-server.ts';
@@ -17,7 +18,12 @@ import { idle } from '../../support/installation/image.ts';
 import { EXCHANGED } from '../../support/installation/receiver.ts';
 import { CANNOT_PULL, exited, injectedPod } from '../../support/kube/injected-pod.ts';
 import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
-import { aWriter, inWriter } from '../../support/kube/writers.ts';
+import {
+  aClusterWriter,
+  aClusterWritersPod,
+  aWriter,
+  inWriter,
+} from '../../support/kube/writers.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { IDENTITY } from '../../support/servers/tls-peer.ts';
 import {
@@ -443,6 +449,34 @@ test("a writer's warning makes the leader ask it at once, and a changed Secret s
     'the writer is listed',
     async () => (await leader.status()).writers?.count === 1,
   );
+});
+
+// Proves: watchClusterWriter realSecrets.enabled
+test("the cluster's writer starts a rollout, although its namespace isn't watched", async () => {
+  const [host, namespace] = ['127.9.7.7', 'kubernetes-vault'];
+  const others = Array.from({ length: 20_000 }, (_, at) => [`billing/database-login-${at}`, 0, 0]);
+  let changedAt = 0;
+  await using _writer = await serveHttp(
+    ({ headers }, responder) => {
+      const isLong = headers[LIST_SECRETS_HEADER] === 'long';
+      sendJson(responder, 200, { secrets: isLong && [...others, ['shop/db', changedAt, 0]] });
+    },
+    { tls, host, port: CLUSTER_WRITER_PORT },
+  );
+  await deploy(ROLLING);
+  await create(aClusterWriter(namespace));
+  await create(aClusterWritersPod(namespace, host));
+  await using leader = await localLeader(home, {
+    kubernetes: { watchNamespace: 'shop' },
+    rollouts: { enabled: true },
+    realSecrets: { enabled: true },
+  });
+  await advanceUntil(
+    'the writer is ready',
+    async () => (await leader.status()).writers.healthy === 1,
+  );
+  changedAt = Date.now();
+  await untilEvent('web', 'VaultRolloutStarted');
 });
 
 test("without rollouts, a writer's longest list of failures reaches another namespace", async () => {

@@ -9,6 +9,7 @@ export interface ConfigChange {
   readonly namespaceRoles?: object;
   readonly rollouts?: object;
   readonly healing?: object;
+  readonly realSecrets?: object;
   readonly tokens?: object;
   readonly status?: object;
   readonly prometheus?: object;
@@ -50,6 +51,7 @@ export function configText(input: ConfigInput, change: ConfigChange = {}): strin
     namespaceRoles: change.namespaceRoles,
     rollouts: change.rollouts,
     healing: change.healing,
+    realSecrets: change.realSecrets,
     tokens: change.tokens,
     health: { port: ports.health },
     status: change.status,
