@@ -27,7 +27,7 @@ Usage: tools/node bench/main.ts [OPTION ...]
 A run on a clean commit also replaces its sections of ${FULL_REPORT} and ${SUMMARY},
 and the figures in ${README}. With --runs, --quick, --subject or --beside, it does not.
   --only NAME,...   only these scenarios (peers, recovery, real-secrets, rotation, burst1000, closed1000, idle,
-                    mix2000, mix20000, mix75000, mix150000, shared-writer, external-secrets,
+                    mix2000, mix20000, mix75000, mix150000, external-secrets-wide, external-secrets-deep,
                     admission, keep-alive, failover, failover-raft, init-cpu, grants, commands, quota)
   --runs N          runs of each scenario and program (default 3, or 1 of those that watch a steady state)
   --quick           one short run of each, to see that everything works

@@ -4,6 +4,7 @@ import { createReadStream, statSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { linesOf, type VaultLine } from '../../test/faults/rig/read-audit.ts';
+import { createAll } from '../../test/support/real/kube-objects.ts';
 import { machineCpuMs } from '../node/costs.ts';
 import type { Values } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';
@@ -11,13 +12,22 @@ import { privateMbOf } from '../rig/memory-maps.ts';
 import { usageOf } from '../rig/process-usage.ts';
 import type { Program } from '../rig/program.ts';
 import type { Copies } from './copies.ts';
-import { type Change, type Stage, secretsOf, TOOLS, type Tool, writeSecret } from './stage.ts';
+import {
+  type Change,
+  type Groups,
+  type Installed,
+  type Stage,
+  secretsOf,
+  TOOLS,
+  type Tool,
+  writeSecret,
+} from './stage.ts';
 import { THEIR_MOUNT } from './theirs.ts';
 
 const MEMORY_SAMPLES = 24;
-
-/** The programs whose CPU time and memory are added up, by the prefix of their figures. */
-export type Groups = Readonly<Record<string, readonly Program[]>>;
+export const NEW_OBJECTS = 20;
+/** Lets a tool finish the status and the Event of one object before the next is timed. */
+const BETWEEN_OBJECTS_MS = 200;
 
 export async function measureTools(
   stage: Stage,
@@ -38,6 +48,32 @@ export async function measureTools(
     values[`${tool}-slowest`] = Math.max(...delays);
   }
   return values;
+}
+
+/** Creates one object at a time, in random namespaces that are already served. The tools take turns. */
+export async function measureNewObjects(
+  { plane, vault, namespaces }: Stage,
+  copies: Copies,
+  tools: ReadonlyMap<Tool, Installed>,
+): Promise<Values> {
+  const delaysMs: Record<Tool, number[]> = { ours: [], theirs: [] };
+  for (let index = 0; index < NEW_OBJECTS; index += 1) {
+    const namespace = namespaces[randomInt(namespaces.length)] ?? '';
+    const secret = await writeSecret(vault, { namespace, name: `new-${index}` });
+    for (const [tool, { objectFor }] of tools) {
+      await sleep(BETWEEN_OBJECTS_MS);
+      const at = performance.now();
+      await createAll(plane, [objectFor(secret)]);
+      const seconds = await copies.delaysOf(tool, [{ ...secret, at }]);
+      delaysMs[tool].push(...seconds.map((one) => one * 1_000));
+    }
+  }
+  return Object.fromEntries(
+    TOOLS.flatMap((tool) => [
+      [`${tool}-new-median`, median(delaysMs[tool])],
+      [`${tool}-new-slowest`, Math.max(...delaysMs[tool])],
+    ]),
+  );
 }
 
 /** Random secrets at even times over an interval, so that the writes favor neither tool's order or phase. */

@@ -1,96 +1,60 @@
-/** Installs kubernetes-vault with `setup` and Helm, and the chart vault-secrets in each namespace or once for all. */
+/** Installs kubernetes-vault with `setup` and Helm, and runs its programs as the chart's Deployments say. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseDocument } from 'yaml';
-import type { Grant } from '../../src/shared/wire/access.ts';
-import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
+import { VAULT_SECRET } from '../../src/shared/wire/vault-secret.ts';
 import { CHART, helmSucceeds } from '../../test/support/chart/helm.ts';
-import { type KubeObject, theOnly } from '../../test/support/chart/rendered-chart.ts';
-import { WRITER_CHART } from '../../test/support/chart/writer-chart.ts';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { entryPointOf } from '../../test/support/images/entry-point.ts';
 import { post } from '../../test/support/init/post.ts';
 import { freePorts } from '../../test/support/installation/config.ts';
 import { builtProgram } from '../../test/support/installation/programs.ts';
 import { serviceEndpoints } from '../../test/support/kubelet/service-endpoints.ts';
-import { collectionOf, createAll, objectsIn } from '../../test/support/real/kube-objects.ts';
+import { collectionOf } from '../../test/support/real/kube-objects.ts';
 import { freePort } from '../../test/support/real/process/free-port.ts';
 import { Administrator } from '../../test/support/setup.ts';
 import { until } from '../../test/support/until.ts';
 import { type Program, startProgram } from '../rig/program.ts';
-import type { Groups } from './measure.ts';
 import { createPod, keepProbing, reportPhase, sandboxOf } from './process-pod.ts';
-import {
-  copyName,
-  createNamespace,
-  type Stage,
-  secretsOf,
-  signingKeys,
-  type VaultSecret,
-} from './stage.ts';
+import { copyName, type Installed, type Stage, signingKeys } from './stage.ts';
 
 /** The name of the release, its namespace, its Deployment and its Service. */
 const NAME = 'kubernetes-vault';
 const READY_WITHIN_MS = 120_000;
-const SHARED_NAMESPACE = 'vault-secrets';
+const WRITER_IP = '127.9.1.1';
 
 type Containers = [sidecar: Program, idle: Program];
 
-/** A release of the chart vault-secrets. */
-interface Release {
-  readonly namespace: string;
-  readonly values: object;
-}
-
-export async function installWriterInEachNamespace(stage: Stage): Promise<Groups> {
-  const controllers = await installControllers(stage);
-  const writers: Program[] = [];
-  for (const [index, namespace] of stage.namespaces.entries()) {
-    const entries = stage.names.map((name) => [
-      copyName('ours', name),
-      { from: pathOf({ namespace, name }) },
-    ]);
-    const values = { secrets: Object.fromEntries(entries) };
-    writers.push(...(await startWriter(stage, { namespace, values }, `127.9.1.${index + 1}`)));
-  }
-  return { ours: [...controllers, ...writers], controllers, writers };
-}
-
-/** The writer has a grant for exactly the paths that it reads, as it has after `convert`. */
-export async function installSharedWriter(stage: Stage): Promise<Groups> {
-  const secrets = secretsOf(stage);
-  await createNamespace(stage, SHARED_NAMESPACE);
-  const grant = { namespaces: [SHARED_NAMESPACE], read: secrets.map(pathOf), write: [] };
-  const controllers = await installControllers(stage, [grant]);
-  const entries = secrets.map((secret) => {
-    const name = copyName('ours', secret.name);
-    return [
-      `${secret.namespace}.${name}`,
-      { name, namespaces: [secret.namespace], from: pathOf(secret) },
-    ];
-  });
-  const values = { shared: true, secrets: Object.fromEntries(entries) };
-  const [writer, idle] = await startWriter(
-    stage,
-    { namespace: SHARED_NAMESPACE, values },
-    '127.9.1.1',
-  );
+/** The controllers already run, because the leader's polls are part of the writer's work. */
+export async function installOurs(stage: Stage): Promise<Installed> {
+  const controllers = await installControllers(stage, true);
+  const deployment = await deploymentOf(stage, `${NAME}-writer`);
+  const pod = await createPod(stage, deployment, WRITER_IP);
+  const { apiVersion, kind } = VAULT_SECRET;
   return {
-    ours: [...controllers, writer, idle],
-    writer: [writer],
-    idle: [idle],
-    ...Object.fromEntries(controllers.map((one, index) => [`controller-${index + 1}`, [one]])),
+    objectFor: ({ namespace, name }) => ({
+      apiVersion,
+      kind,
+      metadata: { namespace, name: copyName('ours', name) },
+      spec: { from: `./${name}` },
+    }),
+    async start() {
+      const writer = await startWriter(stage, pod);
+      await stage.plane.request(
+        'PATCH',
+        `${collectionOf(deployment)}/${deployment.metadata.name}/status`,
+        {
+          status: { replicas: 1, readyReplicas: 1, availableReplicas: 1 },
+        },
+      );
+      return { ours: [...controllers, writer], writer: [writer] };
+    },
   };
 }
 
-function pathOf({ namespace, name }: VaultSecret): string {
-  return `secret/apps/${namespace}/${name}`;
-}
-
-export async function installControllers(
-  stage: Stage,
-  grants: readonly Grant[] = [],
-): Promise<Program[]> {
-  const deployment = await installChart(stage, grants);
+export async function installControllers(stage: Stage, realSecrets = false): Promise<Program[]> {
+  await installChart(stage, realSecrets);
+  const deployment = await deploymentOf(stage, NAME);
   const pods: KubeObject[] = [];
   for (let replica = 1; replica <= deployment.spec.replicas; replica += 1) {
     pods.push(await createPod(stage, deployment, `127.9.0.${replica}`));
@@ -102,11 +66,10 @@ export async function installControllers(
   return await Promise.all(pods.map((pod) => startController(stage, pod)));
 }
 
-/** Returns the controllers' Deployment. */
 async function installChart(
-  { plane, vault }: Stage,
-  grants: readonly Grant[],
-): Promise<KubeObject> {
+  { plane, vault, intervalSeconds }: Stage,
+  realSecrets: boolean,
+): Promise<void> {
   const { issuer } = await plane.request<KubeObject>('GET', '/.well-known/openid-configuration');
   const administrator = new Administrator(vault);
   await administrator.setsUp({
@@ -116,7 +79,7 @@ async function installChart(
     folder: 'apps',
     namespace: NAME,
     namespaces: ['*'],
-    grants,
+    ...(realSecrets && { realSecrets }),
   });
   await helmSucceeds(
     'install',
@@ -129,8 +92,12 @@ async function installChart(
     `--values=${administrator.folder.file('values.setup.yaml')}`,
     // Reverse connections would need the cluster's DNS.
     '--set=namespaceRoles.reversePort=0',
+    `--set=realSecrets.refresh=${intervalSeconds}s`,
   );
-  return await plane.request('GET', `/apis/apps/v1/namespaces/${NAME}/deployments/${NAME}`);
+}
+
+function deploymentOf({ plane }: Stage, name: string): Promise<KubeObject> {
+  return plane.request('GET', `/apis/apps/v1/namespaces/${NAME}/deployments/${name}`);
 }
 
 async function startController(stage: Stage, pod: KubeObject): Promise<Program> {
@@ -166,18 +133,31 @@ async function startController(stage: Stage, pod: KubeObject): Promise<Program> 
   return controller;
 }
 
-async function startWriter(stage: Stage, release: Release, host: string): Promise<Containers> {
-  const port = await freePort(host);
-  const deployment = await installWriterChart(stage, release, port);
-  const programs = await startPod(stage, deployment, { host, port });
-  await stage.plane.request(
-    'PATCH',
-    `${collectionOf(deployment)}/${deployment.metadata.name}/status`,
-    {
-      status: { replicas: 1, readyReplicas: 1, availableReplicas: 1 },
-    },
+async function startWriter(stage: Stage, pod: KubeObject): Promise<Program> {
+  const [container] = pod.spec.containers;
+  const { folder, env, localized } = await sandboxOf(stage, pod, container);
+  const directory = localized(container.args[0]);
+  const configFile = join(directory, 'kubernetes-vault.yml');
+  const port = await freePort(WRITER_IP);
+  const config = parseDocument(localized(readFileSync(configFile, 'utf8')));
+  config.setIn(['health', 'port'], port);
+  writeFileSync(configFile, String(config));
+
+  const writer = stage.undo.use(
+    startProgram({
+      name: pod.metadata.name,
+      command: process.execPath,
+      // The chart's command has the options of Node between Node itself and the program.
+      args: [...container.command.slice(1, -1), builtProgram('kubernetes-vault-writer'), directory],
+      env: { ...env, KUBERNETES_VAULT_LISTEN_ADDRESS: WRITER_IP },
+      log: join(folder, 'writer.log'),
+    }),
   );
-  return programs;
+  const get = (path: string) => fetch(`http://${WRITER_IP}:${port}${path}`);
+  await ready(writer, get);
+  await reportPhase(stage, pod, 'Running');
+  keepProbing(stage, container, get);
+  return writer;
 }
 
 /** Starts a pod of a Deployment: our sidecar, which listens at that address, and one container whose command is `node`. */
@@ -213,25 +193,6 @@ export async function startPod(
   await reportPhase(stage, pod, 'Running');
   for (const container of [sidecar, idle]) keepProbing(stage, container, get);
   return [program, start('idle', idle.command.slice(1))];
-}
-
-/** Returns the writer's Deployment. */
-async function installWriterChart(
-  { lab, plane, intervalSeconds }: Stage,
-  { namespace, values }: Release,
-  port: number,
-): Promise<KubeObject> {
-  const common = {
-    image: 'kubernetes-vault-init',
-    refresh: `${intervalSeconds}s`,
-    podAnnotations: { [ANNOTATION.initPort]: String(port) },
-  };
-  const file = join(lab.folder(), 'values.json');
-  writeFileSync(file, JSON.stringify({ ...common, ...values }));
-  const flags = [`--namespace=${namespace}`, `--values=${file}`];
-  const objects = objectsIn(await helmSucceeds('template', 'secrets', WRITER_CHART, ...flags));
-  await createAll(plane, objects);
-  return theOnly('Deployment', objects);
 }
 
 async function ready(

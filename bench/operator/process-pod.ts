@@ -122,7 +122,7 @@ export async function reportPhase(
       phase,
       startTime: metadata.creationTimestamp,
       conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
-      initContainerStatuses: statuses(spec.initContainers, running),
+      initContainerStatuses: statuses(spec.initContainers ?? [], running),
       containerStatuses: statuses(spec.containers, ready ? running : waiting),
     },
   });

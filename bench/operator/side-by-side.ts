@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachAtOnce } from '../../test/support/for-each-at-once.ts';
 import { startControlPlane } from '../../test/support/real/control-plane.ts';
+import { createAll } from '../../test/support/real/kube-objects.ts';
 import { startOpenBao } from '../../test/support/real/openbao.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { kvOn } from '../../test/support/setup.ts';
@@ -9,17 +10,20 @@ import type { Lab } from '../rig/lab.ts';
 import { versionsOf } from '../rig/rig.ts';
 import type { Scenario, Trial } from '../scenarios/scenario.ts';
 import { watchCopies } from './copies.ts';
-import { type Groups, measureTools } from './measure.ts';
+import { measureNewObjects, measureTools, NEW_OBJECTS } from './measure.ts';
+import { installOurs } from './ours.ts';
 import {
   type Change,
   createNamespace,
+  type Groups,
+  type Installed,
   REQUESTS_AT_ONCE,
   type Stage,
   secretsOf,
-  TOOLS,
   type Tool,
   writeSecret,
 } from './stage.ts';
+import { installTheirs } from './theirs.ts';
 
 export interface Size {
   readonly namespaces: number;
@@ -29,18 +33,19 @@ export interface Size {
   readonly intervals: number;
 }
 
-type Installers = Readonly<Record<Tool, (stage: Stage) => Promise<Groups>>>;
+/** The first copies of one tool can saturate a small machine, so the tools take turns. The first has the machine to itself. */
+const INSTALLERS = [
+  ['theirs', installTheirs],
+  ['ours', installOurs],
+] as const;
 
 const CHANGED_SHARE = 0.2;
 
-export function sideBySide(
-  size: Size,
-  installers: Installers,
-): Omit<Scenario, 'name' | 'title' | 'method' | 'figures'> {
+export function sideBySide(size: Size): Omit<Scenario, 'name' | 'title' | 'method' | 'figures'> {
   return {
     runs: 1,
     withoutFloor: true,
-    runSeconds: windowOf(size).seconds,
+    runSeconds: windowOf(size).seconds + NEW_OBJECTS,
     prepareSeconds: Math.round(
       40 + size.namespaces * size.secretsEach * 0.08 + size.intervalSeconds,
     ),
@@ -48,7 +53,7 @@ export function sideBySide(
       findBinary('external-secrets');
       findBinary('helm');
     },
-    prepare: (lab) => prepare(lab, size, installers),
+    prepare: (lab) => prepare(lab, size),
   };
 }
 
@@ -62,7 +67,7 @@ function windowOf({ namespaces, secretsEach, intervalSeconds, intervals }: Size)
   };
 }
 
-async function prepare(lab: Lab, size: Size, installers: Installers): Promise<Trial> {
+async function prepare(lab: Lab, size: Size): Promise<Trial> {
   await using undo = new AsyncDisposableStack();
   const plane = undo.use(await startControlPlane());
   const vault = undo.use(await startOpenBao({ tls: true, audit: true }));
@@ -81,23 +86,37 @@ async function prepare(lab: Lab, size: Size, installers: Installers): Promise<Tr
 
   const copies = watchCopies(stage);
   const groups: Groups = {};
+  const tools = new Map<Tool, Installed>();
+  const starts: Record<string, number> = {};
   const deaths = () =>
     Object.values(groups)
       .flat()
       .map(({ died }) => died);
-  // The tools take turns, because the first copies of one are enough to saturate a small machine.
-  for (const tool of TOOLS) {
-    Object.assign(groups, await installers[tool](stage));
+  for (const [tool, install] of INSTALLERS) {
+    const installed = await install(stage);
+    tools.set(tool, installed);
+    await forEachAtOnce(first, REQUESTS_AT_ONCE, (secret) =>
+      createAll(plane, [installed.objectFor(secret)]),
+    );
     console.log(`  ${tool}: installed`);
-    await Promise.race([copies.delaysOf(tool, first), ...deaths()]);
+    const at = performance.now();
+    Object.assign(groups, await installed.start());
+    const sinceStart = first.map((change) => ({ ...change, at }));
+    const delays = await Promise.race([copies.delaysOf(tool, sinceStart), ...deaths()]);
+    starts[`${tool}-start`] = Math.max(...delays);
     console.log(`  ${tool}: all Secrets exist`);
   }
   // The Events and the garbage of the first copies don't count.
   await sleep(intervalSeconds * 1_000);
 
+  const measure = async () => ({
+    ...starts,
+    ...(await measureTools(stage, copies, groups, windowOf(size))),
+    ...(await measureNewObjects(stage, copies, tools)),
+  });
   const kept = undo.move();
   return {
-    measure: () => Promise.race([measureTools(stage, copies, groups, windowOf(size)), ...deaths()]),
+    measure: () => Promise.race([measure(), ...deaths()]),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
 }
@@ -106,10 +125,14 @@ async function prepare(lab: Lab, size: Size, installers: Installers): Promise<Tr
 export function measuringMethod(size: Size): string {
   const { changeCount, seconds } = windowOf(size);
   return (
-    `The measurement begins one interval after all Secrets exist, and lasts ${seconds} s. During its first interval, ${changeCount} ` +
+    'Each tool starts when all of its objects exist. External Secrets goes first, and its stores and Vault roles are ready. Our ' +
+    'writer starts while External Secrets runs, and has to create the Vault role of each namespace.\n\n' +
+    `The rest of the measurement begins one interval after all Secrets exist, and lasts ${seconds} s. During its first interval, ${changeCount} ` +
     'random secrets change, evenly spaced. Time is measured from the request that writes a secret until a watch shows the value in ' +
     'the Secret. Requests are those in the audit log. Memory is the median of the private memory, without a container’s limit. ' +
     'CPU time and memory exclude what the tools cost Vault, the API server and the nodes. If the last row comes close to ' +
-    '1000 ms/s for each core, the times show the machine’s limit, not a tool’s.'
+    '1000 ms/s for each core, the times show the machine’s limit, not a tool’s. ' +
+    `Finally, each tool gets ${NEW_OBJECTS} new objects, one at a time, in namespaces that it already serves. Time is measured from the ` +
+    'request that creates the object.'
   );
 }

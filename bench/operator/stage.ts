@@ -1,8 +1,10 @@
-/** The servers and the secrets that both tools share in the scenarios `shared-writer` and `external-secrets`. */
+/** The servers and the secrets that both tools share in the comparisons with External Secrets. */
 import { createPublicKey, randomBytes, type webcrypto } from 'node:crypto';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import type { ControlPlane } from '../../test/support/real/control-plane.ts';
 import type { OpenBao } from '../../test/support/real/openbao.ts';
 import type { Lab } from '../rig/lab.ts';
+import type { Program } from '../rig/program.ts';
 
 export interface Stage {
   readonly lab: Lab;
@@ -19,13 +21,24 @@ export interface Stage {
 export const TOOLS = ['ours', 'theirs'] as const;
 export type Tool = (typeof TOOLS)[number];
 
-export interface VaultSecret {
+/** The programs whose CPU time and memory are added up, by the prefix of their figures. */
+export type Groups = Readonly<Record<string, readonly Program[]>>;
+
+/** A tool that lacks only its objects, and the program that copies the secrets. */
+export interface Installed {
+  /** The object that asks for the copy of a secret. */
+  objectFor(secret: SecretInVault): KubeObject;
+  /** Starts that program, and returns all of the tool's programs. */
+  start(): Promise<Groups>;
+}
+
+export interface SecretInVault {
   readonly namespace: string;
   readonly name: string;
 }
 
 /** A write in Vault. */
-export interface Change extends VaultSecret {
+export interface Change extends SecretInVault {
   readonly value: string;
   /** By `performance.now()`. */
   readonly at: number;
@@ -33,7 +46,7 @@ export interface Change extends VaultSecret {
 
 export const REQUESTS_AT_ONCE = 8;
 
-export function secretsOf({ namespaces, names }: Stage): VaultSecret[] {
+export function secretsOf({ namespaces, names }: Stage): SecretInVault[] {
   return namespaces.flatMap((namespace) => names.map((name) => ({ namespace, name })));
 }
 
@@ -49,7 +62,7 @@ export async function createNamespace({ plane }: Stage, name: string): Promise<v
 /** Gives a secret a new value of 1 kB. */
 export async function writeSecret(
   vault: OpenBao,
-  { namespace, name }: VaultSecret,
+  { namespace, name }: SecretInVault,
 ): Promise<Change> {
   const key = randomBytes(500).toString('hex');
   const at = performance.now();

@@ -76,7 +76,7 @@ async function mountCertificate({ lab, plane }: Stage): Promise<string> {
 }
 
 function webhookConfiguration(port: number): KubeObject {
-  const webhooks = ['externalsecret', 'clustersecretstore'].map((kind) => ({
+  const webhooks = ['externalsecret', 'secretstore'].map((kind) => ({
     name: `validate.${kind}.external-secrets.io`,
     rules: [
       {

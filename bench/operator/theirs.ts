@@ -1,4 +1,4 @@
-/** Installs the External Secrets Operator, with a store in each namespace or one for all. */
+/** Installs the External Secrets Operator, with a store in each namespace. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { forEachAtOnce } from '../../test/support/for-each-at-once.ts';
@@ -6,14 +6,12 @@ import { createAll, objectsIn } from '../../test/support/real/kube-objects.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { until } from '../../test/support/until.ts';
 import { servers } from '../../tools/servers/table.ts';
-import type { Program } from '../rig/program.ts';
-import type { Groups } from './measure.ts';
 import {
   copyName,
   createNamespace,
+  type Installed,
   REQUESTS_AT_ONCE,
   type Stage,
-  secretsOf,
   signingKeys,
 } from './stage.ts';
 import { startTheirProgram, startWebhook, THEIR_NAMESPACE } from './their-programs.ts';
@@ -33,29 +31,30 @@ const ACCOUNT = 'external-secrets';
 const STORE = 'vault';
 const READY_WITHIN_MS = 120_000;
 
-type StoreKind = 'SecretStore' | 'ClusterSecretStore';
-
-/** Only the controller runs. Each store has read access to its namespace's folder. */
-export async function installStoreInEachNamespace(stage: Stage): Promise<Groups> {
-  await prepareServers(stage);
-  await forEachAtOnce(stage.namespaces, REQUESTS_AT_ONCE, (namespace) =>
-    createStore(stage, 'SecretStore', namespace),
-  );
-  return { theirs: [await startCopying(stage, 'SecretStore')] };
-}
-
-/** All three programs of its chart run. Like a shared writer, the store has one identity for all namespaces. */
-export async function installClusterStore(stage: Stage): Promise<Groups> {
+/** All three programs of its chart run. Each store has read access to its namespace's folder. */
+export async function installTheirs(stage: Stage): Promise<Installed> {
   await prepareServers(stage);
   await createNamespace(stage, THEIR_NAMESPACE);
   const { webhook, certController } = await startWebhook(stage);
-  await createStore(stage, 'ClusterSecretStore', THEIR_NAMESPACE);
-  const controller = await startCopying(stage, 'ClusterSecretStore');
+  await forEachAtOnce(stage.namespaces, REQUESTS_AT_ONCE, (namespace) =>
+    createStore(stage, namespace),
+  );
+  await validateStores(stage);
   return {
-    theirs: [controller, webhook, certController],
-    'their-controller': [controller],
-    webhook: [webhook],
-    'cert-controller': [certController],
+    objectFor: ({ namespace, name }) => ({
+      apiVersion: API_VERSION,
+      kind: 'ExternalSecret',
+      metadata: { namespace, name: copyName('theirs', name) },
+      spec: {
+        refreshInterval: `${stage.intervalSeconds}s`,
+        secretStoreRef: { kind: 'SecretStore', name: STORE },
+        dataFrom: [{ extract: { key: `apps/${namespace}/${name}` } }],
+      },
+    }),
+    async start() {
+      const controller = startTheirProgram(stage, 'controller', TUNING);
+      return { theirs: [controller, webhook, certController], 'their-controller': [controller] };
+    },
   };
 }
 
@@ -74,36 +73,16 @@ async function prepareServers(stage: Stage): Promise<void> {
   });
 }
 
-/** Starts the controller, and creates an ExternalSecret for each secret. */
-async function startCopying(stage: Stage, kind: StoreKind): Promise<Program> {
-  const { plane, intervalSeconds } = stage;
-  const controller = startTheirProgram(stage, 'controller', TUNING);
-  const stores = `${API_VERSION}/${kind.toLowerCase()}s`;
-  // An ExternalSecret that is older than its store's readiness would fail, and back off.
-  await Promise.race([allAre(stage, stores, 'Ready'), controller.died]);
-  await forEachAtOnce(secretsOf(stage), REQUESTS_AT_ONCE, ({ namespace, name }) => {
-    const metadata = { namespace, name: copyName('theirs', name) };
-    const spec = {
-      refreshInterval: `${intervalSeconds}s`,
-      secretStoreRef: { kind, name: STORE },
-      dataFrom: [{ extract: { key: `apps/${namespace}/${name}` } }],
-    };
-    return createAll(plane, [{ apiVersion: API_VERSION, kind: 'ExternalSecret', metadata, spec }]);
-  });
-  return controller;
+/** An ExternalSecret whose store isn't ready would fail and back off, so a first run of the controller makes them ready. */
+async function validateStores(stage: Stage): Promise<void> {
+  await using controller = startTheirProgram(stage, 'controller', TUNING);
+  await Promise.race([allAre(stage, `${API_VERSION}/secretstores`, 'Ready'), controller.died]);
 }
 
-/** @param namespace that of the service account with which the store logs in */
-async function createStore(
-  { plane, vault }: Stage,
-  kind: StoreKind,
-  namespace: string,
-): Promise<void> {
-  const [folder, scope] =
-    kind === 'SecretStore' ? [`apps/${namespace}`, { namespace }] : ['apps', {}];
+async function createStore({ plane, vault }: Stage, namespace: string): Promise<void> {
   const policy = `${THEIR_MOUNT}-${namespace}`;
   await vault.request('POST', `sys/policies/acl/${policy}`, {
-    policy: `path "secret/data/${folder}/*" { capabilities = ["read"] }`,
+    policy: `path "secret/data/apps/${namespace}/*" { capabilities = ["read"] }`,
   });
   await vault.request('POST', `auth/${THEIR_MOUNT}/role/${namespace}`, {
     role_type: 'jwt',
@@ -122,7 +101,7 @@ async function createStore(
   const spec = { provider: { vault: { ...connection, path: 'secret', version: 'v2' } } };
   await createAll(plane, [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: ACCOUNT } },
-    { apiVersion: API_VERSION, kind, metadata: { ...scope, name: STORE }, spec },
+    { apiVersion: API_VERSION, kind: 'SecretStore', metadata: { namespace, name: STORE }, spec },
   ]);
 }
 

@@ -15,7 +15,6 @@ import { realSecrets } from './real-secrets.ts';
 import { recovery } from './recovery.ts';
 import { rotation } from './rotation.ts';
 import type { Scenario } from './scenario.ts';
-import { sharedWriter } from './shared-writer.ts';
 
 /** These scenarios start the programs that they are given. The others use this checkout. */
 const OF_ANY_VERSION = /^(init-cpu|commands|burst|quota|idle|mix)/;
@@ -47,8 +46,13 @@ export function wholeScenarios(): Scenario[] {
     peers({ singles: 5, many: 8 }),
     recovery({ pods: 7, waitSeconds: 300, spreadSeconds: 120 }),
     realSecrets,
-    sharedWriter({ namespaces: 300, secretsEach: 5, intervalSeconds: 60, intervals: 4 }),
-    externalSecrets({ namespaces: 20, secretsEach: 100, intervalSeconds: 60, intervals: 2 }),
+    externalSecrets('wide', { namespaces: 300, secretsEach: 5, intervalSeconds: 60, intervals: 2 }),
+    externalSecrets('deep', {
+      namespaces: 20,
+      secretsEach: 100,
+      intervalSeconds: 60,
+      intervals: 2,
+    }),
     rotation,
     initCpu,
     grants,
@@ -72,8 +76,7 @@ function quickScenarios(): Scenario[] {
   return [
     peers({ singles: 1, many: 5 }),
     recovery({ pods: 3, waitSeconds: 60, spreadSeconds: 20 }),
-    sharedWriter({ namespaces: 8, secretsEach: 5, intervalSeconds: 30, intervals: 2 }),
-    externalSecrets({ namespaces: 2, secretsEach: 20, intervalSeconds: 30, intervals: 2 }),
+    externalSecrets('wide', { namespaces: 8, secretsEach: 5, intervalSeconds: 30, intervals: 1 }),
     initCpu,
     grants,
     commands,

@@ -9,7 +9,7 @@ const ROOT = join(import.meta.dirname, '../../..');
  * @throws Error if it has not been built
  */
 export function builtProgram(
-  name: 'kubernetes-vault' | 'kubernetes-vault-init',
+  name: 'kubernetes-vault' | 'kubernetes-vault-init' | 'kubernetes-vault-writer',
   dist: string = process.env['KUBERNETES_VAULT_DIST'] ?? join(ROOT, 'dist'),
 ): string {
   const file = join(dist, `${name}.mjs`);
