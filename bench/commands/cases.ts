@@ -223,7 +223,7 @@ function inject(stage: Stage, count: number): Pair {
 function convert(stage: Stage, count: number): Pair {
   const objects = teams(count);
   const [file, cwd] = [manifest(stage, objects), newFolder(stage)];
-  const verify = () => assert.equal(globSync('team-*.yaml', { cwd }).length, count);
+  const verify = () => assert.equal(globSync('vaultsecrets/team-*.yaml', { cwd }).length, count);
   const words = `convert -f ${file} --output-dir ${cwd}`;
   return [cli(stage, words, verify), () => parsing(file, objects.length)];
 }

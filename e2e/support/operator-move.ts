@@ -18,18 +18,18 @@ export class OperatorMove {
     return passage(guide('how-to/from-external-secrets', heading));
   }
 
-  /** With a namespace, they name its file wherever they have a folder or a pattern, as the page says. */
+  /** With a namespace, they name its file wherever they have a folder, as the page says. */
   commandsOf(heading: string, namespace?: string): string {
     const commands = commandsIn(this.section(heading));
     if (namespace === undefined) return commands;
-    return commands.replace(/(converted(?:\/_\w+|(?=\/)))[^\s;]*/g, `$1/${namespace}.yaml`);
+    return commands.replace(/converted\/\w+/g, `$&/${namespace}.yaml`);
   }
 
   follow(heading: string, namespace?: string): Promise<string> {
     return this.#reader.typed(this.commandsOf(heading, namespace));
   }
 
-  /** Adds the grants to this access file, and applies them. */
+  /** Merges what `convert` proposes into this access file, and applies that. */
   async grant(access: object, flags = ''): Promise<void> {
     const grants = parse(readFileSync(this.#reader.path('converted/_grants.yaml'), 'utf8'));
     this.#reader.writes('access.yaml', stringify({ ...access, ...grants }));

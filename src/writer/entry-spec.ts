@@ -7,7 +7,7 @@ import type { Entry, Texts } from './list.ts';
 import { RELEASE_LABEL, WRITTEN_BY } from './live-secret.ts';
 
 /** A tool that once made the Secret still counts it as its own after `takeOver` is removed, and would delete it. */
-const NEVER_PRUNED: Texts = {
+export const NEVER_PRUNED: Texts = {
   'helm.sh/resource-policy': 'keep',
   'kustomize.toolkit.fluxcd.io/prune': 'disabled',
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',

@@ -412,8 +412,8 @@ test('a Secret from the Vault Secrets Operator keeps its password when the field
   });
   const text = 'postgres://mail:{{ .Secrets.password }}@{{ .Secrets.host }}/{{ .Secrets.name }}';
   const transformation = { excludeRaw: true, excludes: ['.*'], templates: { url: { text } } };
-  const { valuesIn } = await converted([staticSecret(transformation, { path: 'shop/mail' })]);
-  const secrets = { mail: valuesIn('shop.yaml').secrets.app };
+  const { specsIn } = await converted([staticSecret(transformation, { path: 'shop/mail' })]);
+  const secrets = { mail: specsIn('shop').app };
   {
     await using writer = await startWriter('mail', secrets);
     await writer.ready();

@@ -41,7 +41,7 @@ export function exported(object: KubeObject, status?: object): KubeObject {
   return { ...object, metadata: { ...object.metadata, uid: 'a1', generation: 2 }, status };
 }
 
-/** Pipes the objects into `convert` as kubectl's List. The files are read as Helm reads them. */
+/** Pipes the objects into `convert` as kubectl's List. The files are read as kubectl reads them. */
 export async function converted(
   input: readonly object[] | string,
   flags: Partial<ConvertCommand> = {},
@@ -59,10 +59,20 @@ export async function converted(
     { filename: ['-'], ...flags, outputDir },
     { stdin, readFile: readTextSync, print, complain: print },
   );
-  const names = globSync('*.yaml', { cwd: outputDir }).sort();
+  const names = globSync(['*.yaml', 'vaultsecrets/*'], { cwd: outputDir }).sort();
   const textOf = (name: string) => readFileSync(`${outputDir}/${name}`, 'utf8');
-  const valuesIn = (name: string): KubeObject => parseManifest(textOf(name), name).objects[0] ?? {};
-  return { code, printed, names, outputDir, textOf, valuesIn };
+  const objectsIn = (name: string): readonly KubeObject[] =>
+    parseManifest(textOf(name), name).objects;
+  const valuesIn = (name: string): KubeObject => objectsIn(name)[0] ?? {};
+  /** The specs of a namespace's VaultSecrets, by the objects' names. */
+  const specsIn = (namespace: string): KubeObject =>
+    Object.fromEntries(
+      objectsIn(`vaultsecrets/${namespace}.yaml`).map(({ metadata, spec }) => [
+        metadata.name,
+        spec,
+      ]),
+    );
+  return { code, printed, names, outputDir, textOf, objectsIn, valuesIn, specsIn };
 }
 
 /** An exported ExternalSecret that the operator serves. By default, it reads `secret/teams/NAMESPACE/NAME`. */

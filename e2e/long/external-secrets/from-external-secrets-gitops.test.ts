@@ -3,13 +3,13 @@
  * from-external-secrets.md, while a watch sees no Secret vanish or change. Each test goes on from the last.
  */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
-import { afterSync, edited, GitOpsCluster } from '../../support/gitops-cluster.ts';
+import { afterSync, GitOpsCluster } from '../../support/gitops-cluster.ts';
 import { ARGO_CD, FLUX } from '../../support/gitops-tools.ts';
 import { applyObjects, kubectl, kubectlJson } from '../../support/kubectl.ts';
 import { OperatorMove } from '../../support/operator-move.ts';
@@ -45,12 +45,13 @@ function objectsOf(namespace: string): string {
 }
 
 const fileOf = (namespace: string) => `cluster/${namespace}.yaml`;
+const copyOf = (namespace: string) => `cluster/vaultsecrets/${namespace}.yaml`;
 const namesOf = async (...query: string[]) =>
   (await kubectl('get', ...query, '--output=name')).split('\n').filter(Boolean);
 
-for (const [tool, count, writers] of [
-  [FLUX, 20, 'cluster/writers'],
-  [ARGO_CD, 4, 'writers'],
+for (const [tool, count] of [
+  [FLUX, 20],
+  [ARGO_CD, 4],
 ] as const) {
   const skip = !isOwnCluster() && 'runs beside the node';
 
@@ -64,19 +65,11 @@ for (const [tool, count, writers] of [
     let cluster: GitOpsCluster;
     let watch: SecretWatch;
 
-    /** Follows the tool's section, and commits what that has put into the repository. */
-    async function installWriters(namespace?: string): Promise<void> {
-      const heading = `With ${tool.name}`;
-      await move.follow(heading, namespace);
-      const copied = globSync('**/*.yaml', { cwd: reader.path('repo') }).map((path) => [
-        path,
-        readFileSync(reader.path('repo', path), 'utf8'),
-      ]);
-      const shown = blocksIn(move.section(heading), 'yaml').map((block) => [
-        /^# (\S+)/.exec(block)?.[1],
-        cluster.withOwnAddresses(block),
-      ]);
-      await cluster.commit(Object.fromEntries([...copied, ...shown]));
+    /** Follows the guide, and commits what that has put into the repository for these namespaces. */
+    async function commitVaultSecrets(...of: string[]): Promise<void> {
+      await move.follow('With Flux or Argo CD');
+      const textOf = (path: string) => readFileSync(reader.path('repo', path), 'utf8');
+      await cluster.commit(Object.fromEntries(of.map(copyOf).map((path) => [path, textOf(path)])));
     }
 
     async function deleteObjects(...of: string[]): Promise<void> {
@@ -116,15 +109,18 @@ for (const [tool, count, writers] of [
         );
 
         cluster = running.use(await GitOpsCluster.start(tool, reader));
-        await cluster.registry.push('vault-secrets');
-        if (tool === FLUX) {
-          const isChart = ({ metadata }: KubeObject) => metadata.name === 'vault-secrets';
-          const chart = edited(cluster.files()['cluster/sources.yaml'], isChart);
-          await cluster.commit({ 'cluster/sources.yaml': chart });
-        } else {
+        if (tool === ARGO_CD) {
           // The default before Argo CD 3. Only with this method does it take a Secret for its own.
           const patch = JSON.stringify({ data: { 'application.resourceTrackingMethod': 'label' } });
           await kubectl('patch', 'configmap/argocd-cm', '--namespace=argocd', `--patch=${patch}`);
+          const recurse = JSON.stringify({ spec: { source: { directory: { recurse: true } } } });
+          await kubectl(
+            'patch',
+            'application/cluster',
+            '-n=argocd',
+            '--type=merge',
+            `-p=${recurse}`,
+          );
         }
         await cluster.commit(
           Object.fromEntries(namespaces.map((one) => [fileOf(one), objectsOf(one)])),
@@ -141,7 +137,7 @@ for (const [tool, count, writers] of [
       assert.match(await move.follow('Convert'), new RegExp(`^Converted (${2 * count}) of \\1 `));
       await move.grant(ACCESS);
       await move.follow('Protect the Secrets', first);
-      await installWriters(first);
+      await commitVaultSecrets(first);
       await move.follow('Check the result', first);
       await deleteObjects(first);
       assert.equal((await move.owned()).length, 2 * (count - 1));
@@ -160,14 +156,14 @@ for (const [tool, count, writers] of [
     });
 
     test('two commits move all other namespaces', async () => {
-      await installWriters();
+      await commitVaultSecrets(...namespaces);
       await move.follow('Check the result');
       await deleteObjects(...teams);
       assert.deepEqual(await namesOf('externalsecrets', '-A'), []);
       await assertUnharmed();
     });
 
-    test('one namespace goes back, and both the operator and the writers follow Vault', async () => {
+    test('one namespace goes back, and both the operator and the writer follow Vault', async () => {
       await cluster.commit({ [fileOf(first)]: objectsOf(first) });
       await assertUnharmed();
       const [, wait = ''] = blocksIn(
@@ -175,10 +171,10 @@ for (const [tool, count, writers] of [
         'sh',
       );
       await reader.typed(wait);
-      await cluster.commit({ [`${writers}/${first}.yaml`]: undefined });
+      await cluster.commit({ [copyOf(first)]: undefined });
       await afterSync(
-        'the writer is gone',
-        async () => (await namesOf('deployments', '-n', first)).length === 0,
+        'the VaultSecrets are pruned',
+        async () => (await namesOf('vaultsecrets', '-n', first)).length === 0,
       );
       await reader.types(guide('how-to/from-external-secrets', 'Release the Secrets'));
       await afterSync('ESO owns the Secrets', async () => (await move.owned()).length === 2);

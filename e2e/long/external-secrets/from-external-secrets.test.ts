@@ -1,11 +1,12 @@
 /**
- * 30 objects of the real External Secrets Operator move with Helm by the commands of from-external-secrets.md, while a watch
+ * 30 objects of the real External Secrets Operator move with kubectl by the commands of from-external-secrets.md, while a watch
  * sees no Secret vanish or change. So does one imitated object of the Vault Secrets Operator. Each test goes on from the last.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { parse, stringify } from 'yaml';
+import { parse, parseAllDocuments, stringify } from 'yaml';
+import { REFRESH_AT } from '../../../src/shared/wire/vault-secret.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
@@ -27,12 +28,7 @@ import { existingVault, guide, installBySetup, SHOP, uninstall } from '../../sup
 import { deleteNamespaces } from '../../support/users.ts';
 
 const NAMESPACES = ['shop', 'billing', 'tools', 'ledger'];
-const STEPS = [
-  'Protect the Secrets',
-  'Install the writers',
-  'Check the result',
-  'Delete the objects',
-];
+const STEPS = ['Protect the Secrets', 'With kubectl', 'Check the result', 'Delete the objects'];
 const ACCESS = { registry: 'registry.example/team', namespaces: ['*'] };
 const given = parse(
   readFileSync(new URL('../../values/external-secrets.yaml', import.meta.url), 'utf8'),
@@ -61,12 +57,16 @@ function externalSecret(namespace: string, name: string): object {
   };
 }
 
-/** Changes the entries in a namespace's values, and returns the file's former text. */
-function editEntries(namespace: string, edit: (entries: KubeObject) => void): string {
-  const former = textOf(`converted/${namespace}.yaml`);
-  const values = parse(former);
-  edit(values.secrets);
-  reader.writes(`converted/${namespace}.yaml`, stringify(values));
+const fileOf = (namespace: string) => `converted/vaultsecrets/${namespace}.yaml`;
+const vaultSecretsIn = (namespace: string): KubeObject[] =>
+  parseAllDocuments(textOf(fileOf(namespace))).map((document) => document.toJS());
+
+/** Changes the spec of a VaultSecret in its file, and returns the file's former text. */
+function editSpec(namespace: string, name: string, edit: (spec: KubeObject) => void): string {
+  const former = textOf(fileOf(namespace));
+  const objects = vaultSecretsIn(namespace);
+  edit(objects.find(({ metadata }) => metadata.name === name)?.spec);
+  reader.writes(fileOf(namespace), objects.map((object) => stringify(object)).join('---\n'));
   return former;
 }
 
@@ -132,30 +132,30 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     const commands = move.commandsOf('Convert').replace(' -A ', `,${kinds},configmaps -A `);
     const report = await reader.typed(`exec 2>&1\n${commands.trim()} || echo "exit code $?"`);
     assert.match(report, /cookie.*exit code 1\n$/s);
-    const counts = NAMESPACES.map(
-      (name) => Object.keys(parse(textOf(`converted/${name}.yaml`)).secrets).length,
-    );
-    assert.deepEqual(counts, [11, 10, 9, 1], report);
+    const counts = NAMESPACES.map((name) => vaultSecretsIn(name).length);
+    assert.deepEqual(counts, [11, 10, 8, 1], report);
+    assert.deepEqual(parse(textOf('converted/_grants.yaml')).secrets.mail.namespaces, ['tools']);
     await move.grant(ACCESS);
   });
 
   test('one namespace moves first, and neither the object that is skipped nor another namespace is touched', async () => {
     for (const step of STEPS) await move.follow(step, 'shop');
     assert.deepEqual(await objectsIn('shop'), [['cookie', 1]]);
-    const owned = await move.owned();
+    // The access file's entry has taken this Secret over already, and ESO may or may not have become its owner again.
+    const owned = (await move.owned()).filter((name) => name !== 'tools/mail');
     assert.deepEqual(
       [owned.length, owned.filter((name) => name.startsWith('shop/'))],
-      [20, ['shop/cookie']],
+      [19, ['shop/cookie']],
     );
     await assertUnharmed();
   });
 
-  test('a spoiled entry is refused, and its Secret outlives an object that is deleted regardless', async () => {
-    const right = editEntries('billing', ({ api }) => {
-      api.keys.key = 'secret/apps/billing/api#url';
+  test('a spoiled VaultSecret is refused, and its Secret outlives an object that is deleted regardless', async () => {
+    const right = editSpec('billing', 'api', (spec) => {
+      spec.keys.key = 'secret/apps/billing/api#url';
     });
     await move.follow('Protect the Secrets');
-    await move.follow('Install the writers');
+    await move.follow('With kubectl');
     await statusSays(
       quoting(
         'src/shared/wire/problems/reported-by-pods.ts',
@@ -170,7 +170,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     );
     await kubectl('delete', 'externalsecret/api', '--namespace=billing', '--cascade=foreground');
     await assertUnharmed();
-    reader.writes('converted/billing.yaml', right);
+    reader.writes(fileOf('billing'), right);
   });
 
   test('all steps can be repeated, and then the other namespaces have moved', async () => {
@@ -182,7 +182,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await assertUnharmed();
   });
 
-  test('an object that comes later moves by the same steps, even after a change in Vault, and the earlier entries stay', async () => {
+  test('an object that comes later moves by the same steps, even after a change in Vault, and the earlier VaultSecrets stay', async () => {
     const later = (name: string) => ({
       ...externalSecret('billing', 'api'),
       metadata: { name: 'later', namespace: 'billing' },
@@ -208,7 +208,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       /`(kubectl .*force-sync.*?)`/.exec(move.section('Check the result')) ?? [];
     await reader.typed(refresh.replace('shop', 'billing').replace('NAME', 'later'));
     await move.follow('Check the result', 'billing');
-    assert.equal(Object.keys(parse(textOf('converted/billing.yaml')).secrets).length, 11);
+    assert.equal(vaultSecretsIn('billing').length, 11);
 
     // Without the protection, ESO would now delete its former target.
     const { uid } = (await secret('billing', 'later')).metadata;
@@ -248,7 +248,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await deleteDefinitions();
     await assertUnharmed();
     await reader.typed('vault kv patch secret/apps/shop/settings LEVEL=info');
-    await reader.types(guide('how-to/real-secrets', 'Refresh now'));
+    await kubectl('annotate', 'vaultsecret/settings', SHOP, `${REFRESH_AT}=1`);
     await eventually(
       'the Secret has the new value',
       async () => atob((await secret('shop', 'settings')).data.LEVEL) === 'info',

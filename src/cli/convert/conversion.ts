@@ -1,42 +1,54 @@
 /** Converts all objects, and skips those that can't be part of one installation. */
 import { isSecretKey } from '../../pod/secrets/plan/references.ts';
 import { fields, text } from '../../shared/base/json.ts';
-import { groupOf } from '../../shared/wire/access.ts';
-import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import { splitKvPath } from '../common/access/grant-policies.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
-import { namespaceFlaw } from '../common/access/options/rules.ts';
-import type { Converted, Difference, Entry } from './entry.ts';
+import { withSharedEntries } from './cluster-external-secret.ts';
+import { type Converted, type Difference, type Entry, specOfEntry } from './entry.ts';
 import { fromExternalSecret } from './external-secret.ts';
+import { hasVariable } from './files.ts';
 import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';
-import { bytesInList, LIST_START_BYTES, MAX_LIST_BYTES } from './list-size.ts';
 import {
+  ESO,
+  EXPORTS,
   exportOf,
   type InputObject,
   nameOf,
   type Objects,
   ONE_CLUSTER,
+  orSkip,
   requireNoVariable,
   UnconvertibleError,
 } from './objects.ts';
-import { RELEASE, valuesOf } from './release.ts';
+import { placed } from './placement.ts';
 import { type Use, usesOf } from './skipped-uses.ts';
-import { requireNotRefused, requireServed } from './status.ts';
+import { requireNotRefused } from './status.ts';
 import { fromVaultStaticSecret } from './vault-static-secret.ts';
 
 export interface Conversion {
   readonly converted: readonly Converted[];
   readonly skipped: readonly (readonly [what: string, why: UnconvertibleError])[];
-  readonly skippedUses: readonly Use[];
-  /** Each with the object that it concerns. */
-  readonly differences: readonly (readonly [what: string, Difference])[];
+  /** Set if the input is the values of a release. The rest is set only for an operator's objects. */
+  readonly release?: {
+    readonly namespace: string;
+    /** Whether an entry has `takeOver: true`, with which the release would take its Secret back. */
+    readonly takesBack: boolean;
+  };
+  readonly skippedUses?: readonly Use[];
+  /** Those that are not of one converted Secret, each with the object that it concerns. */
+  readonly differences?: readonly (readonly [what: string, Difference])[];
   /** The Vault that the converted objects read. */
-  readonly vaults: readonly string[];
+  readonly vaults?: readonly string[];
   /** The kinds of the input's objects. */
-  readonly kinds: ReadonlySet<string>;
+  readonly kinds?: ReadonlySet<string>;
   /** The converted or skipped objects whose namespace comes from the command line. */
-  readonly assumed: readonly InputObject[];
+  readonly assumed?: readonly InputObject[];
+}
+
+interface Candidate {
+  readonly object: InputObject;
+  readonly entry: Entry;
 }
 
 const SECRET_NAME = /^(?!from-vault\.)(?=.{1,253}$)[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
@@ -53,8 +65,8 @@ const NOT_CONVERTIBLE: ReadonlyMap<string, UnconvertibleError> = new Map(
     PushSecret: PUSH,
     ClusterPushSecret: PUSH,
     ClusterExternalSecret: new UnconvertibleError(
-      'makes an ExternalSecret in each of several namespaces',
-      'add those to the input, as `kubectl get externalsecrets -A -o yaml` prints them',
+      "makes an ExternalSecret in namespaces that the input doesn't show",
+      `convert the output of ${EXPORTS[ESO]}`,
     ),
     VaultDynamicSecret: new UnconvertibleError(
       'may have a lease, which would end with the writer',
@@ -62,38 +74,29 @@ const NOT_CONVERTIBLE: ReadonlyMap<string, UnconvertibleError> = new Map(
     ),
     VaultPKISecret: new UnconvertibleError(
       "holds a certificate, which can't stay the same",
-      'write an entry that issues it, with takeOver: true (docs/how-to/real-secrets.md#entry-syntax)',
+      'write a VaultSecret that issues it, with takeOver: true (docs/how-to/real-secrets.md#entry-syntax)',
     ),
   }),
 );
 
-/**
- * @param givenVaults the Vaults whose objects to convert; by default the one that most objects read
- * @param isShared whether the entries are for a shared writer
- */
+/** @param givenVaults the Vaults whose objects to convert; by default the one that most objects read */
 export function convertAll(
   objects: Objects,
   layout: SetupOptions,
   givenVaults: readonly string[] | undefined,
-  isShared: boolean,
 ): Conversion {
   const skipped: [string, UnconvertibleError][] = [];
   const leftObjects = new Set<InputObject>();
-  const attempt = <Result>(object: InputObject, work: () => Result): Result[] => {
-    try {
-      return [work()];
-    } catch (error) {
-      if (!(error instanceof UnconvertibleError)) throw error;
-      skipped.push([nameOf(object), error]);
+  const attempt = <Result>(object: InputObject, work: () => Result) =>
+    orSkip(work, (why) => {
+      skipped.push([nameOf(object), why]);
       leftObjects.add(object);
-      return [];
-    }
-  };
+    });
   const isExpanded = (one: InputObject) =>
-    one.kind === 'ClusterExternalSecret' && objects.hasChildrenOf(one);
+    one.kind === 'ClusterExternalSecret' && objects.childrenOf(one).length > 0;
   const wanted = objects.all.filter((one) => !SUPPORTING.test(one.kind) && !isExpanded(one));
   const candidates = wanted.flatMap((object) =>
-    attempt(object, () => ({ object, entry: convert(object, objects, layout, isShared) })),
+    attempt(object, () => ({ object, entry: convert(object, objects, layout) })),
   );
 
   const vaultsOf = vaultNamer(candidates);
@@ -106,10 +109,9 @@ export function convertAll(
   const stillWritten = new Set(
     objects.all.filter((object) => !convertible.has(object)).flatMap(secretWrittenBy),
   );
-  const bytesByNamespace = new Map<string, number>();
-  const converted = [...bySecret].flatMap(([secret, rivals]) => {
+  const separate = [...bySecret].flatMap(([secret, rivals]) => {
     const forms = new Set(
-      rivals.map((one) => JSON.stringify([valuesOf(one.entry), vaultsOf(one)])),
+      rivals.map((one) => JSON.stringify([specOfEntry(one.entry), vaultsOf(one)])),
     );
     // The same object may be in the input twice.
     const copies = [...Map.groupBy(rivals, ({ object }) => nameOf(object)).values()];
@@ -124,20 +126,21 @@ export function convertAll(
         if (stillWritten.has(secret))
           throw new UnconvertibleError(
             `shares the Secret ${one.entry.name} with an object that is skipped`,
-            'write one entry with the keys of both by hand',
+            'write one VaultSecret with the keys of both by hand',
           );
         requireVault(vaultsOf(one), vaults);
-        if (!isShared) reserveEntry(one, bytesByNamespace);
-        return one;
+        return placed(convertedOf(one), layout);
       }),
     );
   });
-  const differences = [
-    ...converted.flatMap(({ object, entry }) =>
-      differencesOf(entry).map((kind) => [nameOf(object), kind] as const),
-    ),
-    ...objects.all.filter(isExpanded).map((object) => [nameOf(object), 'cluster-object'] as const),
-  ];
+  const converted = withSharedEntries(separate, objects, layout);
+  const sharedKeys = new Set(converted.map(({ inAccessFile }) => inAccessFile?.key));
+  const differences = objects.all
+    .filter(isExpanded)
+    .map(
+      (one) =>
+        [nameOf(one), sharedKeys.has(one.name) ? 'cluster-entry' : 'cluster-object'] as const,
+    );
   const kinds = new Set(objects.all.map(({ kind }) => kind));
   const foreign = candidates.filter((one) => !vaultsOf(one).some((it) => vaults.includes(it)));
   for (const { object } of foreign) leftObjects.delete(object);
@@ -146,19 +149,12 @@ export function convertAll(
   return { converted, skipped, skippedUses, differences, vaults, kinds, assumed };
 }
 
-/** @throws UnconvertibleError if the namespace's release is full */
-function reserveEntry(
-  { object: { namespace }, entry }: Converted,
-  bytesByNamespace: Map<string, number>,
-): void {
-  const own = bytesInList(entry.name, valuesOf(entry), { namespace, name: RELEASE });
-  const bytes = (bytesByNamespace.get(namespace) ?? LIST_START_BYTES) + own;
-  if (bytes > MAX_LIST_BYTES)
-    throw new UnconvertibleError(
-      `is beyond the ${MAX_LIST_BYTES} bytes that the entries of a release can take`,
-      'convert it into another folder, for a second release',
-    );
-  bytesByNamespace.set(namespace, bytes);
+function convertedOf({ object, entry }: Candidate): Converted {
+  const { namespace, name } = object;
+  const spec = specOfEntry(entry);
+  const differences = entry.differences.concat(hasVariable(spec) ? ['variable'] : []);
+  const { name: secretName, reads } = entry;
+  return { what: nameOf(object), namespace, name, secretName, spec, reads, differences, object };
 }
 
 /** As `NAMESPACE/NAME`. The object may be one that can't be converted, so its spec is not checked. */
@@ -169,12 +165,7 @@ function secretWrittenBy({ kind, namespace, name, json }: InputObject): string[]
   return secret ? [`${namespace}/${secret}`] : [];
 }
 
-function convert(
-  object: InputObject,
-  objects: Objects,
-  layout: SetupOptions,
-  isShared: boolean,
-): Entry {
+function convert(object: InputObject, objects: Objects, layout: SetupOptions): Entry {
   const { kind, namespace } = object;
   if (kind !== 'ExternalSecret' && kind !== 'VaultStaticSecret')
     throw (
@@ -183,7 +174,6 @@ function convert(
     );
   requireNoVariable(namespace + object.name);
   requireValidNamespace(object);
-  if (!isShared) requireWriterIn(namespace, layout);
   const entry = (kind === 'ExternalSecret' ? fromExternalSecret : fromVaultStaticSecret)(
     object,
     objects,
@@ -202,9 +192,6 @@ function convert(
     if (!splitKvPath(layout, secret.path)) requirePlainlyKv(secret);
   // This comes last, because every other reason says more than a status does.
   requireNotRefused(object);
-  // A shared writer's grants don't show which namespace gets a path, so no review of them could replace the status.
-  if (isShared)
-    requireServed(object, "would get the shared writer's access to Vault in place of its own");
   return entry;
 }
 
@@ -219,28 +206,9 @@ function requireValidNamespace(object: InputObject): void {
   );
 }
 
-function requireWriterIn(namespace: string, layout: SetupOptions): void {
-  if (namespace === 'kube-system' || namespace === layout.namespace) {
-    throw new UnconvertibleError(
-      `is in ${namespace}, which can have no writer`,
-      `write its entry for a release in another namespace, with namespaces: [${namespace}]`,
-    );
-  }
-  if (groupOf(layout.groups ?? [], namespace) || !namespaceFlaw(layout, namespace)) return;
-  throw new UnconvertibleError(
-    'is in a namespace that gets no role, and so can have no writer',
-    `add the namespace to \`namespaces\` in the access file, and run ${APPLY_COMMAND}`,
-  );
-}
-
-function differencesOf({ differences, keys, labels, annotations }: Entry): readonly Difference[] {
-  const hasVariable = JSON.stringify([[...keys], labels, annotations]).includes('${');
-  return hasVariable ? [...differences, 'variable'] : differences;
-}
-
 /** Names each Vault as `--vault` takes it. If the input has one address, that is also the operator's default. */
-function vaultNamer(all: readonly Converted[]): (one: Converted) => string[] {
-  const vaultsOf = ({ entry }: Converted) => entry.reads.map(({ secret }) => secret.vault);
+function vaultNamer(all: readonly Candidate[]): (one: Candidate) => string[] {
+  const vaultsOf = ({ entry }: Candidate) => entry.reads.map(({ secret }) => secret.vault);
   const [first, second] = new Set(all.flatMap(vaultsOf).flatMap(({ address }) => address ?? []));
   const usual = (second === undefined && first) || 'default';
   const named = ({ address = usual, namespace }: Vault) => address + (namespace && `#${namespace}`);

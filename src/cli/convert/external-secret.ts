@@ -1,6 +1,5 @@
 /** Makes an entry from an ExternalSecret. */
 import * as z from 'zod/mini';
-import { parseGoDuration } from '../../shared/base/duration.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import type { Difference, Entry } from './entry.ts';
 import { fetchedBy, SOURCES } from './external-sources.ts';
@@ -106,7 +105,6 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
     annotations: metadataOfEso('annotations', object, template),
     from,
     keys,
-    interval: parseGoDuration(text(spec.refreshInterval) ?? '1h'),
     reads,
     differences,
   };
@@ -119,7 +117,7 @@ function requireFollowsVault(spec: z.infer<typeof SPEC>): void {
   if (creationPolicy === 'Merge' || creationPolicy === 'None') {
     throw new UnconvertibleError(
       `has creationPolicy: ${creationPolicy}, and the writer only keeps whole Secrets`,
-      'put the other keys into Vault too, and write its entry by hand',
+      'put the other keys into Vault too, and write its VaultSecret by hand',
     );
   }
   if (refreshPolicy !== 'Periodic' || !/[1-9]/.test(String(refreshInterval)) || immutable) {
@@ -155,6 +153,6 @@ function metadataOfEso(part: 'labels' | 'annotations', object: InputObject, temp
   const given = template.metadata?.[part] ?? {};
   if (!Object.values(given).some((value) => value.includes('{{'))) return given;
   throw new UnconvertibleError(
-    `has a template in its ${part}, and those of an entry are plain text`,
+    `has a template in its ${part}, and those of a VaultSecret are plain text`,
   );
 }

@@ -98,12 +98,12 @@ export function fetchedBy(
         'uses a generator',
         fields(source.generatorRef)['kind'] === 'VaultDynamicSecret'
           ? FOR_LEASES
-          : 'store its value in Vault, and write an entry for that',
+          : 'store its value in Vault, and write a VaultSecret for that',
       );
     if (ref === undefined)
       throw new UnconvertibleError(
         'searches Vault with dataFrom.find',
-        'list the secrets in an entry by hand',
+        'list the secrets in a VaultSecret by hand',
       );
     const { kind = 'SecretStore', name = '' } = source?.storeRef ?? secretStoreRef ?? {};
     const store = storeFor(object, kind, name, objects);
@@ -163,7 +163,7 @@ function extractedFrom(secret: KvSecret, ref: RemoteRef, prefix: string): Extrac
   if ((ref.decodingStrategy ?? 'None') !== 'None')
     throw new UnconvertibleError(
       'decodes all fields of a secret',
-      'list them below binaryKeys in an entry',
+      'list them below binaryKeys in a VaultSecret',
     );
   const field = fieldOf(ref);
   const members = field
@@ -189,7 +189,7 @@ function prefixOf(rewrites: readonly z.infer<typeof REWRITE>[]): string {
     if (prefix !== undefined && /^\^?\(\.[*+]\)\$?$/.test(source)) return prefix + inner;
     throw new UnconvertibleError(
       'has a rewrite that does more than add a prefix',
-      'list its keys in an entry by hand',
+      'list its keys in a VaultSecret by hand',
     );
   }, '');
 }

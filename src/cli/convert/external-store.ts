@@ -1,6 +1,6 @@
 /** An ExternalSecret's store: whether the object may use it, and which secret a key names in it. */
 import * as z from 'zod/mini';
-import { fields, text } from '../../shared/base/json.ts';
+import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { KvSecret, namespaceIn, vaultAt, withoutEmptyParts } from './kv-secret.ts';
 import {
   type InputObject,
@@ -60,6 +60,22 @@ function refersBeyond(home: string, auth: unknown): boolean {
   const { name, namespace } = fields(auth);
   if (name !== undefined) return (text(namespace) ?? home) !== home;
   return Object.values(fields(auth)).some((inner) => refersBeyond(home, inner));
+}
+
+/** Whether any namespace may use the store, and gets the same answers from Vault. */
+export function servesEveryNamespace({ kind, name }: Fields, objects: Objects): boolean {
+  const store = kind === 'ClusterSecretStore' ? objects.first(kind, text(name) ?? '') : undefined;
+  const { conditions, provider } = fields(store?.json['spec']);
+  const { vault, openBao } = fields(provider);
+  const { auth } = fields(vault ?? openBao);
+  return store !== undefined && elements(conditions).length === 0 && !logsInAsNamespace(auth);
+}
+
+/** A ClusterSecretStore takes a Secret or ServiceAccount without a namespace from the namespace of each object. */
+function logsInAsNamespace(auth: unknown): boolean {
+  const { name, namespace } = fields(auth);
+  if (name !== undefined) return !namespace;
+  return Object.values(fields(auth)).some(logsInAsNamespace);
 }
 
 interface Ref {

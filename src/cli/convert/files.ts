@@ -1,85 +1,112 @@
-/** The files that `convert` writes. Their names begin with an underscore unless they are values, because no namespace's does. */
-import { createHash } from 'node:crypto';
-import { elements, fields } from '../../shared/base/json.ts';
+/** The files that `convert` writes. Every namespace has files of its own, so that it can move alone. */
+import { isDeepStrictEqual } from 'node:util';
+import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
-import { FORMS } from '../common/access/options/names.ts';
+import { VAULT_SECRET } from '../../shared/wire/vault-secret.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
+import { type Converted, freeName, specUnder, withoutEmpty } from './entry.ts';
 import type { MissingAccess } from './grants.ts';
 import type { InputObject } from './objects.ts';
-import { type Earlier, RELEASE, type Release, withoutEmpty } from './release.ts';
 import { yamlOf } from './yaml-text.ts';
 
 export const GRANTS_FILE = '_grants.yaml';
-const MAX_LABEL_LENGTH = 63;
+/** Each of these folders has one file for each namespace, and kubectl takes either a file or the folder. */
+export const FOLDERS = { vaultSecrets: 'vaultsecrets', secrets: '_secrets', objects: '_objects' };
 
-/** Returns each file's text by its path. Every namespace has lists of its own, so that it can move alone. */
+/** What the output folder has for a namespace, as far as it must stay. */
+export interface Earlier {
+  /** The file of VaultSecrets, with a person's corrections and comments. */
+  readonly text: string;
+  readonly vaultSecrets: readonly ManifestObject[];
+  /** The operator's objects that have been deleted since. Any other is listed again only if it still converts. */
+  readonly objects: readonly object[];
+}
+
+interface Output {
+  /** Each file's text by its path. */
+  readonly files: Map<string, string>;
+  /** The Secrets for which the folder keeps another VaultSecret than they would get now. */
+  readonly withOtherSpec: Converted[];
+}
+
 export function filesOf(
-  releases: readonly Release[],
+  converted: readonly Converted[],
   access: MissingAccess,
-  earlier: Earlier,
-): Map<string, string> {
-  const hasConverted = releases.some(({ converted }) => converted.length > 0);
-  const files = new Map(hasConverted ? [[GRANTS_FILE, grantsFile(access)]] : []);
-  const add = (name: string, heading: string, content: object) =>
-    files.set(`${name}.yaml`, `# ${heading}\n${yamlOf(content)}`);
-  for (const release of releases) {
-    const { namespace: home, values, keys, converted, kept } = release;
-    if (converted.length > kept.size)
-      add(home, `The values of the chart vault-secrets in the namespace ${home}.`, values);
-    add(`_flux/${home}`, `The writer in the namespace ${home}.`, helmRelease(release));
-    const byNamespace = Map.groupBy(converted, ({ object }) => object.namespace);
-    // An edited entry can have any text as a namespace, which must not become a file's path.
-    for (const [namespace, names] of [...keys].filter(([one]) => FORMS.label.test(one))) {
-      const secrets = [...names.keys()].map((name) => ({
+  earlier: ReadonlyMap<string, Earlier>,
+): Output {
+  const files = new Map(converted.length > 0 ? [[GRANTS_FILE, grantsFile(access)]] : []);
+  const withOtherSpec: Converted[] = [];
+  const sorted = converted.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const byNamespace = Map.groupBy(sorted, ({ namespace }) => namespace);
+  for (const namespace of new Set([...byNamespace.keys(), ...earlier.keys()])) {
+    const own = byNamespace.get(namespace) ?? [];
+    const before = earlier.get(namespace) ?? { text: '', vaultSecrets: [], objects: [] };
+    const addList = (folder: string, heading: string, items: readonly object[]) =>
+      files.set(
+        `${folder}/${namespace}.yaml`,
+        `# ${heading}\n${yamlOf({ apiVersion: 'v1', kind: 'List', items })}`,
+      );
+
+    const specs = new Map(before.vaultSecrets.map((one) => [secretOf(one), fields(one['spec'])]));
+    const names = new Set(before.vaultSecrets.map(({ metadata }) => text(metadata?.name)));
+    let added = '';
+    for (const one of own.filter(({ inAccessFile }) => !inAccessFile)) {
+      const kept = specs.get(one.secretName);
+      if (kept !== undefined) {
+        if (differs(kept, one.spec)) withOtherSpec.push(one);
+        continue;
+      }
+      const name = freeName(one.name, names);
+      names.add(name);
+      specs.set(one.secretName, one.spec);
+      added += `---\n${yamlOf(vaultSecretOf(name, one))}`;
+    }
+    if (added !== '')
+      files.set(
+        `${FOLDERS.vaultSecrets}/${namespace}.yaml`,
+        before.text.replace(/(?<=[^\n])$/, '\n') + added,
+      );
+
+    const secrets = [...new Set([...specs.keys(), ...own.map(({ secretName }) => secretName)])];
+    addList(
+      FOLDERS.secrets,
+      "The Secrets' names, for kubectl patch and kubectl wait.",
+      secrets.sort().map((name) => ({
         apiVersion: 'v1',
         kind: 'Secret',
         metadata: { name, namespace },
-      }));
-      const own = byNamespace.get(namespace) ?? [];
-      const objects = [
-        ...earlier.objects(namespace),
-        ...own.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object))),
-      ];
-      add(
-        `_secrets/${namespace}`,
-        "The Secrets' names, for kubectl patch and kubectl wait.",
-        listOf(secrets),
-      );
-      add(`_objects/${namespace}`, 'The objects that were converted.', listOf(objects));
-    }
+      })),
+    );
+    addList(FOLDERS.objects, "The operator's objects that were converted.", [
+      ...before.objects,
+      ...own.flatMap(({ object }) => (object && !hasOwner(object) ? asDeclared(object) : [])),
+    ]);
   }
-  return files;
+  return { files, withOtherSpec };
 }
 
-/** It is in Flux's own namespace, so that a new cluster can be synced before the writer's namespace exists. */
-function helmRelease({ namespace, name: releaseName, values, isShared }: Release): object {
-  const retries = { strategy: { name: 'RetryOnFailure' } };
-  return {
-    apiVersion: 'helm.toolkit.fluxcd.io/v2',
-    kind: 'HelmRelease',
-    metadata: {
-      name: fittingLabel(`${RELEASE}-${namespace}`),
-      namespace: 'flux-system',
-      annotations: { 'kustomize.toolkit.fluxcd.io/substitute': 'disabled' },
-    },
-    spec: {
-      interval: '5m',
-      chartRef: { kind: 'OCIRepository', name: 'vault-secrets' },
-      releaseName,
-      targetNamespace: namespace,
-      storageNamespace: namespace,
-      install: { ...(isShared && { createNamespace: true }), ...retries },
-      upgrade: retries,
-      driftDetection: { mode: 'enabled' },
-      values,
-    },
-  };
+function secretOf({ metadata, spec }: ManifestObject): string {
+  return text(fields(spec)['name']) ?? text(metadata?.name) ?? '';
 }
 
-/** Flux puts a HelmRelease's name into a label. */
-function fittingLabel(name: string): string {
-  if (name.length <= MAX_LABEL_LENGTH) return name;
-  const digest = createHash('sha256').update(name).digest('hex').slice(0, 8);
-  return name.slice(0, MAX_LABEL_LENGTH - digest.length) + digest;
+/** A person may remove takeOver and valuesLike after the takeover. */
+function differs(kept: Fields, made: Converted['spec']): boolean {
+  const masked = { name: null, takeOver: null, valuesLike: null };
+  return !isDeepStrictEqual({ ...kept, ...masked }, { ...made, ...masked });
+}
+
+function vaultSecretOf(name: string, one: Converted): object {
+  const { apiVersion, kind } = VAULT_SECRET;
+  // Flux would replace the text between the braces, which is part of the Secret today.
+  const annotations = hasVariable(one.spec)
+    ? { 'kustomize.toolkit.fluxcd.io/substitute': 'disabled' }
+    : {};
+  const metadata = withoutEmpty({ name, namespace: one.namespace, annotations });
+  return { apiVersion, kind, metadata, spec: specUnder(name, one) };
+}
+
+export function hasVariable(spec: Converted['spec']): boolean {
+  return JSON.stringify(spec).includes('${');
 }
 
 /** An owner, such as a ClusterExternalSecret, would only create a deleted object again. */
@@ -97,26 +124,17 @@ function asDeclared({ apiVersion, kind, name, namespace, json }: InputObject): o
   return { apiVersion, kind, metadata, spec: json['spec'] };
 }
 
-function listOf(items: readonly object[]): object {
-  return { apiVersion: 'v1', kind: 'List', items };
-}
-
-function grantsFile({ engines, grants, groups }: MissingAccess): string {
-  if (grants.length + groups.length === 0) return '# The access file needs no further grant.\n';
+function grantsFile({ lacksWriter, engines, grants, groups, secrets }: MissingAccess): string {
   const part = (heading: string, key: string, content: object) =>
     Object.keys(content).length > 0 ? `# ${heading}\n${yamlOf({ [key]: content })}` : '';
-  return [
-    part(
-      `Add these grants to those in the access file, and run ${APPLY_COMMAND}`,
-      'grants',
-      grants,
-    ),
-    part(
-      `Add these paths to the groups in the access file, and run ${APPLY_COMMAND}`,
-      'groups',
-      groups,
-    ),
-    // The access file doesn't show whether Terraform is used, and a later run with --add reads the engines from here.
+  const parts = [
+    lacksWriter ? "# This installs the cluster's writer.\nreal-secrets: true\n" : '',
+    part('A grant opens its paths to every pod of its namespaces.', 'grants', grants),
+    part('Add these paths to the groups that have these names.', 'groups', groups),
+    part('The writer reads these Secrets with its own identity.', 'secrets', secrets),
+    // The access file doesn't show whether Terraform is used.
     part('Add these only if you use Terraform.', 'engines', engines),
   ].join('');
+  if (parts === '') return '# The access file needs no change.\n';
+  return `# Merge this into the access file, and run ${APPLY_COMMAND}\n${parts}`;
 }

@@ -1,31 +1,35 @@
-/** Finds what the access file lacks for the converted entries. */
-
-import { elements, type Fields, fields, listOf } from '../../shared/base/json.ts';
-import type { PodIdentity } from '../../shared/wire/access.ts';
+/** Finds what the access file lacks for the converted Secrets. */
+import { type ClusterSecret, writesTo } from '../../shared/wire/vault-secret.ts';
 import { splitKvPath } from '../common/access/grant-policies.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { withShortPaths } from '../common/access/options/rules.ts';
 import { Permissions } from '../common/model/permissions.ts';
-import type { Converted, Read } from './entry.ts';
-import { type Release, writerOf } from './release.ts';
+import { type Converted, freeName, specUnder, withoutEmpty } from './entry.ts';
+import { hasRole } from './placement.ts';
 import { type Place, placesOf, type Use } from './skipped-uses.ts';
 
 /** In the access file's format. */
 export interface MissingAccess {
-  readonly engines: Readonly<Record<string, number>>;
-  readonly grants: readonly WritersGrant[];
-  /** A group's namespaces share one role, so a writer there can't have a grant of its own. */
-  readonly groups: readonly { readonly name: string; readonly read: string[] }[];
-  /** As `PATH for NAMESPACE`, the grants that open a part of a secret that only other namespaces took. */
-  readonly widened: readonly string[];
+  readonly lacksWriter: boolean;
+  readonly engines: KvVersions;
+  readonly grants: readonly object[];
+  /** A group's namespaces share one role, so none of them can have a grant of its own. */
+  readonly groups: readonly object[];
+  readonly secrets: Readonly<Record<string, ClusterSecret>>;
+  /** What the grants and the groups have, once for each namespace. */
+  readonly paths: readonly MissingPath[];
 }
 
-/** Only a writer needs its paths. The apps beside it use its Secrets. */
-interface WritersGrant {
-  readonly namespaces: string[];
-  readonly 'service-accounts': string[];
-  readonly read: string[];
+interface MissingPath {
+  readonly namespace: string;
+  readonly group: string | undefined;
+  readonly path: string;
+  readonly isWrite: boolean;
+  /** Whether its grant opens a part of a secret that only other namespaces took. */
+  readonly widens: boolean;
 }
+
+type Read = Converted['reads'][number];
 
 const WHOLE = Symbol('all fields');
 
@@ -40,8 +44,8 @@ function wideningCheck(
   converted: readonly Converted[],
   skippedUses: readonly Use[],
 ): (namespace: string, reads: readonly Read[]) => boolean {
-  const convertedUses = converted.flatMap(({ object: { namespace }, entry }) =>
-    entry.reads.map(
+  const convertedUses = converted.flatMap(({ namespace, reads }) =>
+    reads.map(
       ({ secret, parts }): Use => ({ namespace, parts, places: [`at ${secret.grantedPath}`] }),
     ),
   );
@@ -79,102 +83,92 @@ function permissionsOf(layout: SetupOptions, engines: KvVersions): Permissions {
 
 type KvVersions = NonNullable<SetupOptions['engines']>;
 
-function enginesOf(converted: readonly Converted[]): KvVersions {
-  const reads = converted.flatMap(({ entry }) => entry.reads);
-  return Object.fromEntries(reads.map(({ secret }) => [secret.mount, secret.kvVersion]));
+function enginesOf(reads: readonly Read[]): KvVersions {
+  return Object.fromEntries(
+    reads.flatMap(({ secret: { mount, kvVersion } }) => (kvVersion ? [[mount, kvVersion]] : [])),
+  );
 }
 
 export function missingAccess(
-  releases: readonly Release[],
+  converted: readonly Converted[],
   skippedUses: readonly Use[],
   layout: SetupOptions,
 ): MissingAccess {
-  const converted = releases.flatMap((release) => release.converted);
-  const permissions = permissionsOf(layout, enginesOf(converted));
+  const permissions = permissionsOf(layout, enginesOf(converted.flatMap(({ reads }) => reads)));
   const widens = wideningCheck(converted, skippedUses);
-  const engines = new Map<string, number>();
-  const ofWriters: WritersPath[] = [];
-  const ofGroups = new Map<string, string[]>();
-  const widened: string[] = [];
-  for (const release of releases.toSorted((a, b) => (a.namespace < b.namespace ? -1 : 1))) {
-    const writer = writerOf(release);
-    const { group } = permissions.homeOf(writer.namespace);
-    const missing = release.converted
-      .flatMap(({ entry }) => entry.reads)
-      .filter(({ secret }) => !permissions.allows(writer, { path: secret.path, kind: 'read' }));
+  const forAccessFile = converted.filter(
+    (one) => one.inAccessFile && !hasEntry(one.secretName, one.namespace, layout),
+  );
+  const newReads = forAccessFile.map(({ reads }) => reads);
+  const paths: MissingPath[] = [];
+  const withObject = converted
+    .filter(({ inAccessFile }) => !inAccessFile)
+    .toSorted((a, b) => (a.namespace < b.namespace ? -1 : 1));
+  for (const [namespace, own] of Map.groupBy(withObject, (one) => one.namespace)) {
+    const group = permissions.homeOf(namespace).group?.name;
+    // The writer uses the role of the whole namespace, so a grant for a service account doesn't count.
+    const isAllowed = ({ secret: { path }, isWrite }: Read) =>
+      permissions.allows({ namespace }, { path, kind: isWrite ? 'write' : 'read' });
+    const missing = own.flatMap(({ reads }) => reads).filter((read) => !isAllowed(read));
+    newReads.push(missing);
     for (const [path, reads] of Map.groupBy(missing, ({ secret }) => secret.grantedPath)) {
-      if (group) ofGroups.getOrInsert(group.name, []).push(path);
-      else ofWriters.push({ ...writer, path });
-      if (widens(writer.namespace, reads)) widened.push(`${path} for ${writer.namespace}`);
-      for (const { secret } of reads)
-        if (!splitKvPath(layout, secret.path)) engines.set(secret.mount, secret.kvVersion);
+      const isWrite = reads.some((read) => read.isWrite);
+      paths.push({ namespace, group, path, isWrite, widens: !isWrite && widens(namespace, reads) });
     }
   }
-  const groups = [...ofGroups].map(([name, paths]) => ({ name, read: [...new Set(paths)].sort() }));
-  return { engines: Object.fromEntries(engines), grants: grantsFor(ofWriters), groups, widened };
-}
-
-interface WritersPath extends PodIdentity {
-  readonly serviceAccount: string;
-  readonly path: string;
+  const ofGroups = paths.filter(({ group }) => group !== undefined);
+  return {
+    lacksWriter: !layout.realSecrets,
+    engines: enginesOf(newReads.flat().filter(({ secret }) => !splitKvPath(layout, secret.path))),
+    grants: grantsFor(paths.filter(({ group }) => group === undefined)),
+    groups: [...Map.groupBy(ofGroups, ({ group }) => group)].map(([name, own]) => ({
+      name,
+      ...listsOf(own),
+    })),
+    secrets: entriesFor(forAccessFile, layout),
+    paths,
+  };
 }
 
 /** A person would list a shared secret once, with all namespaces that need it. */
-function grantsFor(needed: readonly WritersPath[]): WritersGrant[] {
-  const grants = new Map<string, WritersGrant>();
-  for (const [account, own] of Map.groupBy(needed, ({ serviceAccount }) => serviceAccount)) {
-    for (const [path, writers] of Map.groupBy(own, ({ path }) => path)) {
-      const namespaces = writers.map(({ namespace }) => namespace);
-      const empty = { namespaces, 'service-accounts': [account], read: [] };
-      grants.getOrInsert(`${account} ${namespaces.join()}`, empty).read.push(path);
-    }
-  }
-  return [...grants.values()].map((grant) => ({ ...grant, read: grant.read.toSorted() }));
+function grantsFor(missing: readonly MissingPath[]): object[] {
+  const byPath = Map.groupBy(missing, ({ path, isWrite }) => `${isWrite} ${path}`);
+  const namespacesOf = (users: readonly MissingPath[] = []) => users.map((one) => one.namespace);
+  const byUsers = Map.groupBy(byPath.values(), (users) => namespacesOf(users).join());
+  return [...byUsers.values()].map((all) => ({
+    namespaces: namespacesOf(all[0]),
+    ...listsOf(all.flat()),
+  }));
 }
 
-/**
- * Only the writer gets a grant, so no team can read more fields than its Secrets have.
- * @param proposed the grants of an earlier run, which may not be in the access file yet, and whose objects may be gone
- */
-export function missingSharedAccess(
-  release: Release,
-  proposed: Fields,
-  layout: SetupOptions,
-): MissingAccess {
-  const { converted, values } = release;
-  const secrets = converted.flatMap(({ entry }) => entry.reads).map(({ secret }) => secret);
-  const engines = Object.fromEntries([
-    ...Object.entries(fields(proposed['engines'])).map(
-      ([mount, version]) => [mount, version === 1 ? 1 : 2] as const,
-    ),
-    ...Object.entries(enginesOf(converted)),
-  ]);
-  const candidates = new Set([
-    ...listOf(proposed, 'grants').flatMap(({ read }) => elements(read).map(String)),
-    ...secrets.map(({ grantedPath }) => grantedPath),
-  ]);
-  const writer = writerOf(release);
-  const permissions = permissionsOf(layout, engines);
-  const isMissing = (path: string) => !permissions.allows(writer, { path, kind: 'read' });
-  const withEngines = { ...layout, engines: { ...engines, ...layout.engines } };
-  // A kept entry can read other paths than its object does now, and a person may have removed an entry.
-  const named = new Set([...values.secrets.values()].map(fields).flatMap(wordsOfSources));
-  const read = [...candidates].sort().filter((path) => {
-    const { mount = '', name = '' } = splitKvPath(withEngines, path) ?? {};
-    if (withEngines.engines[mount] === 1) return named.has(path) && isMissing(path);
-    const isRead = named.has(path) || named.has(`${mount}/data/${name}`);
-    return isRead && isMissing(path.replace(`${mount}/data/`, `${mount}/`));
-  });
-  const unknown = read.filter((path) => !splitKvPath(layout, path));
-  const needed = Object.entries(engines).filter(([mount]) =>
-    unknown.some((path) => path.startsWith(`${mount}/`)),
+function listsOf(missing: readonly MissingPath[]): object {
+  const list = (isWrite: boolean) =>
+    [...new Set(missing.filter((one) => one.isWrite === isWrite).map(({ path }) => path))].sort();
+  return withoutEmpty({ read: list(false), write: list(true) });
+}
+
+/** Whether an entry of the access file writes this Secret already, as it does in a second run. */
+function hasEntry(secretName: string, namespace: string, layout: SetupOptions): boolean {
+  return Object.entries(layout.secrets ?? {}).some(
+    ([key, entry]) =>
+      (entry.name ?? key) === secretName && writesTo(entry, namespace, hasRole(namespace, layout)),
   );
-  const grants = grantsFor(read.map((path) => ({ ...writer, path })));
-  return { engines: Object.fromEntries(needed), grants, groups: [], widened: [] };
 }
 
-/** Each path that an entry spells out, in a line or a template, is one of these words. */
-function wordsOfSources({ from = [], keys, binaryKeys }: Fields): string[] {
-  const sources = [from, ...Object.values({ ...fields(keys), ...fields(binaryKeys) })].flat();
-  return sources.flatMap((source) => String(source).split(/["`#?\s]/));
+function entriesFor(
+  converted: readonly Converted[],
+  layout: SetupOptions,
+): MissingAccess['secrets'] {
+  const keys = new Set(Object.keys(layout.secrets ?? {}));
+  const entries: Record<string, ClusterSecret> = {};
+  for (const [one] of Map.groupBy(converted, ({ inAccessFile }) => inAccessFile?.key).values()) {
+    if (one?.inAccessFile === undefined) continue;
+    const key = freeName(one.inAccessFile.key, keys);
+    keys.add(key);
+    const namespaces = one.inAccessFile.namespaces.filter(
+      (it) => !hasEntry(one.secretName, it, layout),
+    );
+    entries[key] = { namespaces, ...specUnder(key, one) };
+  }
+  return entries;
 }

@@ -41,6 +41,10 @@ interface Place {
   readonly version?: string | undefined;
 }
 
+/** What a grant needs to know of a path. A path outside the KV engines has no version. */
+export type VaultPath = Pick<KvSecret, 'mount' | 'path' | 'apiPath' | 'grantedPath'> &
+  Partial<Pick<KvSecret, 'kvVersion'>>;
+
 export class KvSecret {
   readonly vault: Vault;
   readonly mount: string;
@@ -66,7 +70,7 @@ export class KvSecret {
     if (!isGrantable(this.path) || !/^\d*$/.test(version)) {
       throw new UnconvertibleError(
         `reads ${this.path}, whose path or version has unusual characters`,
-        'if an overlay fills the path in, convert the output of `kustomize build`. Otherwise check the path, also in its store, or write its entry by hand',
+        'if an overlay fills the path in, convert the output of `kustomize build`. Otherwise check the path, also in its store, or write its VaultSecret by hand',
       );
     }
     const apiPath = kvVersion === 2 ? `${mount}/data/${name}` : this.path;
@@ -85,7 +89,7 @@ export class KvSecret {
 }
 
 export const FOR_LEASES =
-  'give its pods vault-as-secret (docs/how-to/from-external-secrets.md#move-a-database-user-or-certificate-from-an-operator), or write an entry for a static role';
+  'give its pods vault-as-secret (docs/how-to/from-external-secrets.md#move-a-database-user-or-certificate-from-an-operator), or write a VaultSecret for a static role';
 
 const OTHER_ENGINE =
   /^(?:ad|alicloud|aws|azure|consul|cubbyhole|database|gcp|gcpkms|kubernetes|ldap|mongodbatlas|nomad|openldap|pki|rabbitmq|ssh|terraform|totp|transit)(?:[_-]|$)/;

@@ -22,15 +22,38 @@ export interface InputObject {
 export class UnconvertibleError extends Error {
   readonly remedy: string;
 
-  constructor(reason: string, remedy = 'write its entry by hand (docs/how-to/real-secrets.md)') {
+  constructor(
+    reason: string,
+    remedy = 'write its VaultSecret by hand (docs/how-to/real-secrets.md)',
+  ) {
     super(reason);
     this.remedy = remedy;
+  }
+}
+
+/** Returns the result in a list, which is empty if the work has turned out to be unconvertible. */
+export function orSkip<Result>(
+  work: () => Result,
+  skip: (why: UnconvertibleError) => void,
+): Result[] {
+  try {
+    return [work()];
+  } catch (error) {
+    if (!(error instanceof UnconvertibleError)) throw error;
+    skip(error);
+    return [];
   }
 }
 
 /** Only the API server sets these fields, so an object from Git has neither. */
 export function isFromCluster({ json: { metadata } }: InputObject): boolean {
   return Boolean(metadata?.uid || metadata?.resourceVersion);
+}
+
+/** The name of the ClusterExternalSecret that has made the object. */
+export function parentOf({ json }: InputObject): string | undefined {
+  const owners = elements(json.metadata?.ownerReferences).map(fields);
+  return text(owners.find(({ kind }) => kind === 'ClusterExternalSecret')?.['name']);
 }
 
 const keyOf = (...parts: string[]) => JSON.stringify(parts);
@@ -49,8 +72,8 @@ export class Objects {
   readonly all: InputObject[] = [];
   /** By kind and name, and then by namespace. */
   readonly #byName = new Map<string, Map<string, Copies>>();
-  /** The ClusterExternalSecrets that have made one of the objects. */
-  readonly #owners = new Set<unknown>();
+  /** By the name of the ClusterExternalSecret that has made them. */
+  readonly #children = new Map<string, InputObject[]>();
 
   /**
    * Ignores all but the operators' objects, ConfigMaps, which can hold templates, and Namespaces, whose labels a store
@@ -71,8 +94,8 @@ export class Objects {
     const object = { apiVersion, kind, namespace, isNamespaceAssumed, name, json };
     if (isOperators) this.all.push(object);
     this.#index(object);
-    for (const owner of elements(metadata?.ownerReferences).map(fields))
-      if (owner['kind'] === 'ClusterExternalSecret') this.#owners.add(owner['name']);
+    const parent = kind === 'ExternalSecret' ? parentOf(object) : undefined;
+    if (parent !== undefined) this.#children.getOrInsert(parent, []).push(object);
   }
 
   /** The cluster's copy replaces those from Git, because it is the one that the operator sees. */
@@ -86,8 +109,13 @@ export class Objects {
       byNamespace.set(object.namespace, { object, contents: new Set([contentOf(object)]) });
   }
 
-  hasChildrenOf({ name }: InputObject): boolean {
-    return this.#owners.has(name);
+  childrenOf({ name }: InputObject): readonly InputObject[] {
+    return this.#children.get(name) ?? [];
+  }
+
+  /** Returns a cluster-wide object, even if the input has several versions of it. */
+  first(kind: string, name: string): InputObject | undefined {
+    return this.#byName.get(keyOf(kind, name))?.get('')?.object;
   }
 
   /** At most two of the namespaces that have such an object, which tells none from one and from several. */
@@ -157,19 +185,30 @@ export const maybeTexts = z.optional(z.record(z.string(), z.string()));
 /** A field that changes nothing in the Secret. */
 export const ignored = z.optional(z.unknown());
 
+/** @throws UnconvertibleError */
+export function specOf<Spec>(object: InputObject, schema: z.ZodMiniType<Spec>): Spec {
+  return parsed(object.json['spec'], schema, ['spec'], object.kind);
+}
+
 /**
- * Returns the object's spec. A field that the schema lacks could change the Secret, so it is never skipped.
+ * A field that the schema lacks could change the Secret, so it is never skipped.
+ * @param at the path of the JSON in its `whole`
  * @throws UnconvertibleError
  */
-export function specOf<Spec>(object: InputObject, schema: z.ZodMiniType<Spec>): Spec {
-  const result = schema.safeParse(withoutNulls(object.json['spec']));
+export function parsed<Spec>(
+  json: unknown,
+  schema: z.ZodMiniType<Spec>,
+  at: readonly string[],
+  whole: string,
+): Spec {
+  const result = schema.safeParse(withoutNulls(json));
   if (result.success) return result.data;
   const [issue] = result.error.issues;
   const path = [
-    'spec',
+    ...at,
     ...(issue?.path ?? []).map((step) => (typeof step === 'number' ? step : String(step))),
   ];
-  const where = (more: readonly string[]) => `${keyPath([...path, ...more])} in its ${object.kind}`;
+  const where = (more: readonly string[]) => `${keyPath([...path, ...more])} in its ${whole}`;
   throw new UnconvertibleError(
     issue?.code === 'unrecognized_keys'
       ? `has the unknown field ${where(issue.keys.slice(0, 1))}`

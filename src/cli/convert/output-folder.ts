@@ -1,112 +1,71 @@
 /** Reads what an earlier run has written, and writes the files. */
-import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { messageOf } from '../../shared/base/errors.ts';
-import { fields, text } from '../../shared/base/json.ts';
+import { text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { ReadFile } from '../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../shared/config/files.ts';
+import { VAULT_SECRET } from '../../shared/wire/vault-secret.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import { parseManifest } from '../common/manifests/manifests.ts';
-import type { ManifestObject } from '../common/manifests/shapes.ts';
-import { GRANTS_FILE } from './files.ts';
+import type { Converted } from './entry.ts';
+import { type Earlier, FOLDERS } from './files.ts';
 import { type InputObject, nameOf } from './objects.ts';
-import { type Earlier, RELEASE } from './release.ts';
 
-const VALUES_FILES = '[a-z0-9]*.yaml';
-
-export const NOTHING_EARLIER: Earlier = {
-  namespaces: [],
-  releases: new Map(),
-  values: () => ({}),
-  objects: () => [],
-  grants: () => ({}),
-};
-
-/** @throws InputError */
+/**
+ * Returns what the folder has for each namespace of the input.
+ * @throws InputError
+ */
 export function earlierIn(
   folder: string,
   input: readonly InputObject[],
+  converted: readonly Converted[],
   readFile: ReadFile,
-  sharedWriter: string | undefined,
-): Earlier {
-  const read = (name: string) => objectsIn(join(folder, `${name}.yaml`), readFile);
-  const namespaces = [...new Set(input.map(({ namespace }) => sharedWriter ?? namespace))];
-  const values = new Map(
-    namespaces
-      .filter((namespace) => FORMS.label.test(namespace))
-      .flatMap((namespace) => read(namespace).map((one) => [namespace, one] as const)),
-  );
+): Map<string, Earlier> {
   const present = new Set(input.map(nameOf));
-  return {
-    namespaces: [...values.keys()],
-    releases: otherReleasesIn(folder),
-    grants: () => fields(objectsIn(join(folder, GRANTS_FILE), readFile)[0]),
-    values: (namespace) => fields(values.get(namespace)),
-    objects: (namespace) =>
-      read(`_objects/${namespace}`).filter(
+  const namespaces = new Set([...input, ...converted].map(({ namespace }) => namespace));
+  const earlier = new Map<string, Earlier>();
+  for (const namespace of namespaces.values().filter((one) => FORMS.label.test(one))) {
+    const read = (part: string) => manifestAt(join(folder, part, `${namespace}.yaml`), readFile);
+    const [manifest, list] = [read(FOLDERS.vaultSecrets), read(FOLDERS.objects)];
+    if (manifest === undefined && list === undefined) continue;
+    earlier.set(namespace, {
+      text: manifest?.content ?? '',
+      vaultSecrets: manifest?.objects.filter(({ kind }) => kind === VAULT_SECRET.kind) ?? [],
+      objects: (list?.objects ?? []).filter(
         ({ kind, metadata }) =>
           !present.has(
             nameOf({ kind: text(kind) ?? '', namespace, name: text(metadata?.name) ?? '' }),
           ),
       ),
-  };
-}
-
-/**
- * A shared writer requires a folder of its own. Otherwise, two releases would list the same Secret, and each run would
- * replace the other's lists and grants.
- * @throws InputError
- */
-export function requireSameWriters(folder: string, sharedWriter: string | undefined): void {
-  for (const file of globSync(VALUES_FILES, { cwd: folder }).sort()) {
-    const values = textIfReadable(join(folder, file)) ?? '';
-    const found = /^shared: +true\b/m.test(values) ? basename(file, '.yaml') : undefined;
-    if (found === sharedWriter || !/^secrets:/m.test(values)) continue;
-    const [kind, remedy] =
-      found === undefined
-        ? ["one namespace's writer", 'Omit --shared-writer']
-        : ['a shared writer', `Pass --shared-writer ${sanitize(found)}`];
-    throw new InputError(
-      `${sanitize(join(folder, file))} has the values of ${kind}, so nothing was written. ${remedy}, or choose another --output-dir`,
-    );
+    });
   }
+  return earlier;
 }
 
-/** Also covers namespaces that have finished their move, because the guide's loop would give them a second release. */
-function otherReleasesIn(folder: string): Map<string, string> {
-  const releases = globSync(VALUES_FILES, { cwd: folder })
-    .sort()
-    .map((file) => [basename(file, '.yaml'), releaseOf(folder, file)] as const);
-  return new Map(releases.filter(([, release]) => release !== RELEASE));
-}
-
-function releaseOf(folder: string, file: string): string {
-  const [values = '', flux = '', ...lists] = ['', '_flux', '_secrets', '_objects'].map((part) =>
-    textIfReadable(join(folder, part, file)),
-  );
-  // An output folder of 1.0.0-rc.2 has only the values, and their release is named `secrets`.
-  if (/^secrets:/m.test(values) && ![flux, ...lists].some(Boolean)) return 'secrets';
-  return /^ {2}releaseName: ['"]?([a-z0-9.-]+)/m.exec(flux)?.[1] ?? RELEASE;
-}
-
-function textIfReadable(path: string): string | undefined {
+function manifestAt(path: string, readFile: ReadFile) {
+  if (!existsSync(path)) return undefined;
   try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
-}
-
-function objectsIn(path: string, readFile: ReadFile): readonly ManifestObject[] {
-  if (!existsSync(path)) return [];
-  try {
-    return parseManifest(readFile(path), sanitize(path)).objects;
+    const content = readFile(path);
+    return { content, objects: parseManifest(content, sanitize(path)).objects };
   } catch (error) {
     if (error instanceof InputError) throw error;
     throw new InputError(`${sanitize(path)} ${whyUnreadable(error)}`);
   }
+}
+
+/**
+ * Version 2.0.0 wrote Helm values, each with a copy in `_flux`. A script for that version would install them again,
+ * without the new Secrets, and the lists that belong to those releases would be replaced.
+ * @throws InputError
+ */
+export function requireNoHelmValues(folder: string): void {
+  if (globSync('_flux/*.yaml', { cwd: folder }).length === 0) return;
+  throw new InputError(
+    `${sanitize(folder)} has the Helm values of an earlier version, and convert now writes VaultSecrets, so nothing was written. Choose another --output-dir. The installed releases keep working`,
+  );
 }
 
 /**
@@ -122,7 +81,7 @@ export function writeAll(
   if (existing !== undefined && !mayReplace) {
     const path = sanitize(join(folder, existing));
     throw new InputError(
-      `${path} exists, so nothing was written. Pass --add to keep its entries and add the new ones, or --force to replace it`,
+      `${path} exists, so nothing was written. Pass --add to keep the VaultSecrets there and add the new ones, or --force to replace it`,
     );
   }
   try {

@@ -1,18 +1,14 @@
 /** What `convert` prints: what it has written, what will be different, and what is left to do. */
 import { join } from 'node:path';
-import { formatDuration } from '../../shared/base/duration.ts';
-import { fields } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { quoted } from '../../shared/base/shell-quote.ts';
 import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
+import { RELEASE_LABEL } from '../../writer/live-secret.ts';
 import type { Conversion } from './conversion.ts';
 import type { Difference } from './entry.ts';
-import { GRANTS_FILE } from './files.ts';
+import { FOLDERS, GRANTS_FILE } from './files.ts';
 import type { MissingAccess } from './grants.ts';
-import { MAX_LIST_BYTES } from './list-size.ts';
-import { ESO, EXPORTS, exportOf, VSO } from './objects.ts';
-import type { Release } from './release.ts';
-import { listBytesOf, refreshOf } from './shared-writer.ts';
+import { ESO, EXPORTS, exportOf, type InputObject, VSO } from './objects.ts';
 import { isServed } from './status.ts';
 
 const GUIDE = 'docs/how-to/from-external-secrets.md';
@@ -20,28 +16,26 @@ const MAX_LINE_LENGTH = 600;
 
 const DIFFERENCES: Readonly<Record<Difference, string>> = {
   'deletion-policy':
-    'When a secret is deleted in Vault, deletionPolicy has the operator remove its keys. The writer keeps them and warns, so remove the entry and the Secret yourself.',
+    'When a secret is deleted in Vault, deletionPolicy has the operator remove its keys. The writer keeps them and warns, so delete the VaultSecret and the Secret yourself.',
   'restart-targets':
     'Add the annotation pod.boostport.com/vault-on-change: rollout to the pod template of each workload in rolloutRestartTargets. It is then rolled out when the Secret changes.',
   'whole-secret':
     'Vault grants only whole secrets, so these grants may open fields that only other namespaces took. Move any field that the namespace must not read into another secret.',
   'whole-group':
-    "A group's namespaces share one role, so all of them could read these secrets. If they must not, omit the path, and point the entry at a secret in the group's folder with ./NAME.",
+    "A group's namespaces share one role, so all of them could read these secrets. If they must not, omit the path, and point the VaultSecret at a secret in the group's folder with ./NAME.",
   'dotted-property':
     'A property with a dot, such as tls.crt, has become the field of that name. If it is a path into JSON, the writer will find no such field, and leave the Secret alone: write #/db/host instead of #db.host.',
-  raw: 'The key _raw, which repeats the whole secret, is kept. Remove it from the entry after the takeover if no app reads it, or now if the operator excludes it globally.',
+  raw: 'The key _raw, which repeats the whole secret, is kept. Remove it from the VaultSecret after the takeover if no app reads it, or now if the operator excludes it globally.',
   variable:
-    'A variable with a dollar sign and braces is copied as it is. If Flux or another tool replaces it in the object, replace it in the values too.',
+    'A variable with a dollar sign and braces is copied as it is. If Flux or another tool replaces it in the object, replace it in the VaultSecret yourself.',
   'other-entry':
-    'The folder already has another entry for these objects, and --add has kept it. If the object has changed since, remove that entry and convert again.',
-  'other-release':
-    "These releases keep their names, because a second release can't take their Secrets. The guide's commands assume the name converted, so install and check the writers as in docs/how-to/from-external-secrets.md#another-release",
-  'shorter-interval':
-    'These objects have a shorter interval, so their changes will arrive later than they do now. Lower refresh, or give their namespaces writers of their own.',
-  'beside-shared-writer':
-    "These objects are in the shared writer's namespace, so their apps will be able to read every team's secrets. Choose a namespace in which nothing else runs.",
+    'The folder already has another VaultSecret for these Secrets, and --add has kept it. If their source has changed since, remove that VaultSecret from the file, and convert again.',
+  'cluster-entry': `These have become entries of secrets in ${GRANTS_FILE}. With '*', the writer also serves each new namespace that gets a role. They are not listed in _objects: delete each yourself, once all of its Secrets are protected and taken over.`,
   'cluster-object':
-    'Each namespace of a ClusterExternalSecret now has an entry of its own, and a new namespace gets none. It is not listed in _objects: delete it yourself once writers have all of its Secrets.',
+    'No entry of the access file can stand for these: a label selects their namespaces, their store is not the same for all, or some of their ExternalSecrets are missing or skipped. Each namespace now has a VaultSecret of its own, and a new namespace gets none. They are not listed in _objects: delete each yourself, once all of its Secrets are protected and taken over.',
+  'system-entry': `No VaultSecret is served in kube-system or the controllers' namespace, so these have become entries of secrets in ${GRANTS_FILE}.`,
+  'new-certificate':
+    "The release's folder has replaced ./ in these entries, so the writer can't keep their certificates, and leaves their Secrets alone. To accept a new certificate, and a rollout of the workloads that follow it, set takeOver: true.",
 };
 
 /** An operator's kinds that never convert, and that an export of only the convertible kinds omits. */
@@ -50,31 +44,25 @@ const EASILY_MISSED = [
   { operator: VSO, usual: 'VaultStaticSecret', others: ['VaultDynamicSecret', 'VaultPKISecret'] },
 ] as const;
 
-export function report(
-  { converted, skipped, differences, vaults, kinds, assumed }: Conversion,
-  access: MissingAccess,
-  folder: string,
-  shared: Release | undefined,
-): string {
-  const namespaces = new Set(converted.map(({ object }) => object.namespace)).size;
-  const paths = new Set([...access.grants, ...access.groups].flatMap(({ read }) => read)).size;
-  const total = count(converted.length + skipped.length, 'object');
-  const writer = shared ? 'a shared writer for ' : '';
+export function report(conversion: Conversion, access: MissingAccess, folder: string): string {
+  const { converted, skipped, release, vaults = [], kinds = new Set(), assumed = [] } = conversion;
+  const namespaces = new Set(converted.map(({ namespace }) => namespace)).size;
+  const paths = new Set(access.paths.map(({ path }) => path)).size;
+  const opensPaths = paths + Object.keys(access.secrets).length > 0;
+  const total = count(converted.length + skipped.length, release ? 'Secret' : 'object');
   const written = [
-    `Converted ${converted.length} of ${total}, into the values of ${writer}${count(namespaces, 'namespace')} in ${folder}.`,
+    `Converted ${converted.length} of ${total}, for ${count(namespaces, 'namespace')}, into ${folder}.`,
     ...assumedNamespace(assumed),
-    ...(shared
-      ? [
-          `Its entries take ${listBytesOf(shared)} of the ${MAX_LIST_BYTES} bytes that the chart accepts.`,
-        ]
-      : []),
     ...vaults
       .filter((vault) => vault !== 'default')
       .map((vault) => `They read from the Vault ${vault}.`),
     paths === 0
       ? 'They need no further grant.'
-      : `They need grants for ${count(paths, 'secret')}, which are in ${GRANTS_FILE}. A grant opens all fields of its secret.`,
-    ...(paths === 0 ? [] : withoutStatus(converted)),
+      : `They need grants for ${count(paths, 'path')}, which are in ${GRANTS_FILE}. A VaultSecret reads with its namespace's role, so a grant opens all fields of its secret to every pod of the namespace.`,
+    ...(access.lacksWriter
+      ? [`The access file needs real-secrets: true, which ${GRANTS_FILE} has.`]
+      : []),
+    ...(opensPaths ? withoutStatus(converted) : []),
     ...notInInput(kinds),
   ];
   const byReason = Map.groupBy(skipped, ([, { message, remedy }]) => message + remedy);
@@ -85,68 +73,85 @@ export function report(
   ]);
   const different = [
     'What will be different',
-    `  Every Secret follows Vault within ${shared ? formatDuration(refreshOf(shared)) : 'a minute'}, whatever the object's own interval was. The chart's value refresh changes that.`,
-    ...(shared
-      ? [
-          `  Anyone who can edit these values, or create a pod in ${shared.namespace}, can read every secret that the writer serves. The stores' restrictions don't apply to entries that you add by hand.`,
-        ]
-      : []),
-    ...listed(differences, access),
+    "  Every Secret follows Vault within a minute, whatever its interval was. The chart's value realSecrets.refresh changes that.",
+    ...listed(conversion, access),
   ];
-  const whatIsSkipped =
-    skipped.length === 0 ? [] : ['What is skipped, and still needs the operator', ...leftovers, ''];
+  const stillNeeds = `What is skipped, and still needs the ${release ? 'release' : 'operator'}`;
+  const whatIsSkipped = skipped.length === 0 ? [] : [stillNeeds, ...leftovers, ''];
   const caution = `Don't delete an object before its Secret is protected, or the Secret goes with it. The next steps are in ${GUIDE}`;
-  const steps = shared ? sharedSteps(shared, folder, paths > 0) : [];
+  const steps = release ? stepsFrom(release, conversion, folder) : [caution];
   const lines =
     converted.length === 0
       ? [
-          `Converted none of ${total}, and wrote no entry.`,
+          `Converted none of ${total}, and wrote no VaultSecret.`,
           ...assumedNamespace(assumed),
           '',
           ...whatIsSkipped,
         ]
-      : [...written, '', ...different, '', ...whatIsSkipped, caution, ...steps, ''];
+      : [...written, '', ...different, '', ...whatIsSkipped, ...steps, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
 }
 
 /** Explains each kind of difference once, and lists what it concerns. */
-function listed(
-  differences: Conversion['differences'],
-  { widened, groups }: MissingAccess,
-): string[] {
-  const widenings = widened.map((what) => [what, 'whole-secret'] as const);
-  const forGroups = groups.flatMap(({ name, read }) =>
-    read.map((path) => [`${path} for the group ${name}`, 'whole-group'] as const),
-  );
-  const byKind = Map.groupBy([...differences, ...widenings, ...forGroups], ([, kind]) => kind);
-  return [...byKind].flatMap(([kind, some]) => [
+function listed({ converted, differences = [] }: Conversion, { paths }: MissingAccess): string[] {
+  const all = [
+    ...converted.flatMap((one) => one.differences.map((kind) => [one.what, kind] as const)),
+    ...differences,
+    ...paths
+      .filter(({ widens }) => widens)
+      .map(({ path, namespace }) => [`${path} for ${namespace}`, 'whole-secret'] as const),
+    ...paths
+      .filter(({ group }) => group !== undefined)
+      .map(({ path, group }) => [`${path} for the group ${group}`, 'whole-group'] as const),
+  ];
+  return [...Map.groupBy(all, ([, kind]) => kind)].flatMap(([kind, some]) => [
     `  ${DIFFERENCES[kind]}`,
-    ...some.map(([what]) => `    - ${what}`),
+    ...new Set(some.map(([what]) => `    - ${what}`)),
   ]);
 }
 
-/** With 1,500 Secrets, these commands can take several minutes, so the timeout is long. */
-function sharedSteps(
-  { namespace, name, values }: Release,
+/** With 1,500 Secrets, the wait can take several minutes, so its timeout is long. */
+function stepsFrom(
+  { namespace, takesBack }: NonNullable<Conversion['release']>,
+  { converted, skipped }: Conversion,
   folder: string,
-  needsGrants: boolean,
 ): string[] {
   const path = (file: string) => quoted(join(folder, file));
-  const hasImage = Boolean(values['image'] || fields(values['global'])['imageRegistry']);
-  const registry = hasImage ? '' : ' --set global.imageRegistry=YOUR_REGISTRY';
-  const grant = `Add ${path(GRANTS_FILE)} to the access file, and run ${APPLY_COMMAND}. Then run`;
+  const hasObjects = converted.some(({ inAccessFile }) => !inAccessFile);
+  const label = RELEASE_LABEL.replaceAll('.', '\\.');
+  const steps = [
+    skipped.length > 0 && ['Move what is skipped, because these steps end its updates.'],
+    takesBack && [
+      'Stop the old writer, which would take back each Secret with takeOver: true. If Flux or Argo CD manages the release, suspend that first.',
+      `kubectl -n ${namespace} scale deployment RELEASE-writer --replicas=0`,
+      `kubectl -n ${namespace} wait pods -l app.kubernetes.io/instance=RELEASE --for=delete --timeout=2m`,
+    ],
+    [`Review ${path(GRANTS_FILE)}, merge it into the access file, and apply that.`, APPLY_COMMAND],
+    hasObjects && [
+      'Apply the VaultSecrets, or commit them to Git.',
+      `kubectl apply -f ${path(FOLDERS.vaultSecrets)}`,
+    ],
+    [
+      "Wait until the cluster's writer has every Secret. If this times out, `kubernetes-vault status` shows why.",
+      `kubectl wait -f ${path(FOLDERS.secrets)} --for='jsonpath={.metadata.labels.${label}}=kubernetes-vault' --timeout=30m`,
+    ],
+    [
+      'Uninstall the release, or remove it from Git. Its Secrets stay.',
+      `helm uninstall RELEASE -n ${namespace} --wait`,
+    ],
+    ['Remove the grants that only the release needed from the access file, and apply it again.'],
+  ].filter((step) => step !== false);
   return [
-    `${needsGrants ? grant : 'Run'} these commands in the checkout, and stop if one fails:`,
-    '  kubectl apply -f deploy/keep-secrets/policy.yaml',
-    `  kubectl patch -f ${path('_secrets')} --type merge --patch-file deploy/keep-secrets/patch.yaml`,
-    `  helm upgrade --install ${name} deploy/helm/vault-secrets -n ${namespace} --create-namespace -f ${path(`${namespace}.yaml`)}${registry}`,
-    `  kubectl wait -f ${path('_secrets')} --for='jsonpath={.metadata.annotations.secret\\.boostport\\.com/written-by}=${namespace}/${name}' --timeout=30m &&`,
-    `    kubectl delete -f ${path('_objects')} --cascade=orphan --ignore-not-found`,
+    "The next steps, with your release's name for RELEASE. Stop if one fails.",
+    ...steps.flatMap(([step, ...commands], index) => [
+      `  ${index + 1}. ${step}`,
+      ...commands.map((command) => `       ${command}`),
+    ]),
   ];
 }
 
 /** The grants and the remedies rest on the namespace, so this comes before them. */
-function assumedNamespace(objects: Conversion['assumed']): string[] {
+function assumedNamespace(objects: readonly InputObject[]): string[] {
   const [first] = objects;
   if (first === undefined) return [];
   const commands = [...new Set(objects.map(exportOf))].join(' and ');
@@ -157,7 +162,9 @@ function assumedNamespace(objects: Conversion['assumed']): string[] {
 
 /** Vault's policies are not in the input, so only an object's status shows that they allowed its paths. */
 function withoutStatus(converted: Conversion['converted']): string[] {
-  const objects = converted.map(({ object }) => object).filter((object) => !isServed(object));
+  const objects = converted
+    .flatMap(({ object }) => object ?? [])
+    .filter((object) => !isServed(object));
   if (objects.length === 0) return [];
   const commands = [...new Set(objects.map(exportOf))].join(' and ');
   return [

@@ -10,15 +10,14 @@ import { InputError } from '../common/manifests/input-error.ts';
 import { invalidBytesIn, legible, manifestFiles } from '../common/manifests/manifest-files.ts';
 import { parseManifest } from '../common/manifests/manifests.ts';
 import { sizeProblem } from '../common/manifests/size-limit.ts';
+import { impliedChildren } from './cluster-external-secret.ts';
 import { type Conversion, convertAll } from './conversion.ts';
 import { filesOf } from './files.ts';
-import { missingAccess, missingSharedAccess } from './grants.ts';
-import { ESO, nameOf, Objects, UnconvertibleError, VSO } from './objects.ts';
-import { withOtherEntry } from './other-entry.ts';
-import { earlierIn, NOTHING_EARLIER, requireSameWriters, writeAll } from './output-folder.ts';
-import { namespaceReleases } from './release.ts';
+import { missingAccess } from './grants.ts';
+import { ESO, type InputObject, Objects, UnconvertibleError, VSO } from './objects.ts';
+import { earlierIn, requireNoHelmValues, writeAll } from './output-folder.ts';
+import { convertEntries, entriesIn } from './release-values.ts';
 import { report } from './report.ts';
-import { requireSharedWriterIn, sharedDifferences, sharedRelease } from './shared-writer.ts';
 
 export interface ConvertCommand {
   readonly filename: readonly string[];
@@ -27,7 +26,7 @@ export interface ConvertCommand {
   readonly accessFile?: string;
   readonly namespace?: string;
   readonly vault?: readonly string[];
-  /** The namespace of the one writer for all objects. */
+  /** Only refused, with what to do instead. */
   readonly sharedWriter?: string;
   readonly force?: boolean;
   readonly add?: boolean;
@@ -49,20 +48,27 @@ const SLOW_INPUT_LENGTH = 2_000_000;
 /** Runs `kubernetes-vault convert`, and returns the exit code. */
 export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Promise<number> {
   try {
+    if (command.sharedWriter !== undefined)
+      throw new InputError(
+        "--shared-writer no longer exists, because the cluster's writer serves all namespaces. Omit it, and apply the VaultSecrets that convert writes (docs/how-to/from-external-secrets.md)",
+      );
     const layout = loadOptions({ filename: command.accessFile }, deps.readFile);
-    const { sharedWriter } = command;
-    if (sharedWriter !== undefined) requireSharedWriterIn(sharedWriter, layout);
-    requireSameWriters(command.outputDir, sharedWriter);
-    const { objects, unreadable } = findObjects(await readInput(command, deps), command, deps);
-    const conversion = convertAll(objects, layout, command.vault, sharedWriter !== undefined);
-    const skipped = [...unreadable, ...conversion.skipped];
-    if (conversion.converted.length + skipped.length === 0) {
+    requireNoHelmValues(command.outputDir);
+    const { conversion, input } = convertInput(
+      await readInput(command, deps),
+      layout,
+      command,
+      deps,
+    );
+    if (conversion.converted.length + conversion.skipped.length === 0) {
       const advice = command.recursive ? '' : '. To read subfolders, add -R';
-      throw new InputError(`the input has no ExternalSecret and no VaultStaticSecret${advice}`);
+      throw new InputError(
+        `the input has no ExternalSecret and no VaultStaticSecret, and is not one file with the values of a release of vault-secrets${advice}`,
+      );
     }
 
-    deps.print(writeOutput({ ...conversion, skipped }, { objects, layout }, command, deps));
-    return skipped.length === 0 ? EXIT.converted : EXIT.someSkipped;
+    deps.print(writeOutput(conversion, { input, layout }, command, deps));
+    return conversion.skipped.length === 0 ? EXIT.converted : EXIT.someSkipped;
   } catch (error) {
     if (!(error instanceof InputError || error instanceof SetupError)) throw error;
     deps.complain(`kubernetes-vault convert: ${error.message}\n`);
@@ -70,37 +76,36 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
   }
 }
 
+/** Other charts have a value `secrets` too, so a file counts as a release's values only if it is the whole input. */
+function convertInput(
+  texts: ReadonlyMap<string, string>,
+  layout: SetupOptions,
+  command: ConvertCommand,
+  deps: ConvertDeps,
+): { readonly conversion: Conversion; readonly input: readonly InputObject[] } {
+  const [first, second] = texts;
+  const entries = first && !second ? entriesIn(first[1], first[0]) : undefined;
+  if (entries) return { conversion: convertEntries(entries, command.namespace, layout), input: [] };
+  const { objects, unreadable } = findObjects(texts, command, deps);
+  const conversion = convertAll(objects, layout, command.vault);
+  const skipped = [...unreadable, ...conversion.skipped];
+  return { conversion: { ...conversion, skipped }, input: objects.all };
+}
+
 /** Writes the files, and returns the report. */
 function writeOutput(
   conversion: Conversion,
-  { objects, layout }: { readonly objects: Objects; readonly layout: SetupOptions },
-  { outputDir, sharedWriter, add = false, force = false }: ConvertCommand,
+  { input, layout }: { readonly input: readonly InputObject[]; readonly layout: SetupOptions },
+  { outputDir, add = false, force = false }: ConvertCommand,
   { readFile }: ConvertDeps,
 ): string {
-  const { converted, skippedUses } = conversion;
-  const earlier = add ? earlierIn(outputDir, objects.all, readFile, sharedWriter) : NOTHING_EARLIER;
-  const defaults = layout.registry ? { global: { imageRegistry: layout.registry } } : {};
-  const shared =
-    sharedWriter === undefined
-      ? undefined
-      : sharedRelease(sharedWriter, converted, defaults, earlier);
-  const releases = shared ? [shared] : namespaceReleases(converted, defaults, earlier);
-  const access = shared
-    ? missingSharedAccess(shared, earlier.grants(), layout)
-    : missingAccess(releases, skippedUses, layout);
-  writeAll(outputDir, filesOf(releases, access, earlier), add || force);
-
-  const changed = new Set(releases.flatMap(withOtherEntry));
-  const kept = converted
-    .filter((one) => changed.has(one))
-    .map(({ object }) => [nameOf(object), 'other-entry'] as const);
-  const ofReleases = shared
-    ? sharedDifferences(shared)
-    : [...earlier.releases].map(
-        ([namespace, release]) => [`${release} in ${namespace}`, 'other-release'] as const,
-      );
-  const differences = [...conversion.differences, ...kept, ...ofReleases];
-  return report({ ...conversion, differences }, access, outputDir, shared);
+  const { converted, skippedUses = [], differences = [] } = conversion;
+  const earlier = add ? earlierIn(outputDir, input, converted, readFile) : new Map();
+  const access = missingAccess(converted, skippedUses, layout);
+  const { files, withOtherSpec } = filesOf(converted, access, earlier);
+  writeAll(outputDir, files, add || force);
+  const kept = withOtherSpec.map(({ what }) => [what, 'other-entry'] as const);
+  return report({ ...conversion, differences: [...differences, ...kept] }, access, outputDir);
 }
 
 /** Returns each file's text. All are read before any is parsed, so that too much input is refused at once. */
@@ -126,7 +131,7 @@ async function readInput(
     const bytes = Buffer.concat(chunks);
     const text = decodeUnicode(bytes);
     const problem = sizeProblem(bytes.length) ?? invalidBytesIn(bytes, text);
-    if (problem !== undefined && isWanted(legible(text)))
+    if (problem !== undefined && (isWanted(legible(text)) || /^secrets:/m.test(text)))
       throw new InputError(`cannot read ${nameOf(file)}: ${problem}`);
     return text;
   };
@@ -174,5 +179,6 @@ function findObjects(
         ]);
     }
   }
+  for (const child of impliedChildren(objects)) objects.add(child);
   return { objects, unreadable };
 }

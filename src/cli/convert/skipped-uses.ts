@@ -3,7 +3,7 @@
  * have any flaw, so nothing is checked here, and in doubt it counts as using a secret.
  */
 import { type Fields, fields, listOf, text } from '../../shared/base/json.ts';
-import { type KvSecret, withoutEmptyParts } from './kv-secret.ts';
+import { type VaultPath, withoutEmptyParts } from './kv-secret.ts';
 import { type InputObject, type Objects, UnconvertibleError, VSO } from './objects.ts';
 
 export interface Use {
@@ -18,7 +18,7 @@ export interface Use {
 export type Place = `${'at' | 'ending' | 'below'} ${string}`;
 
 /** All ways in which a use can name this secret, so that its uses can be looked up without a search. */
-export function placesOf({ path, apiPath, mount }: KvSecret): Place[] {
+export function placesOf({ path, apiPath, mount }: VaultPath): Place[] {
   const endings = path.split('/').map((_, at, parts) => parts.slice(at).join('/'));
   const folders = [path, path.slice(mount.length + 1)].flatMap((one) =>
     one.split('/').map((_, at, parts) => parts.slice(0, at + 1).join('/')),

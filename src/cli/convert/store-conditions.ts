@@ -30,7 +30,7 @@ const CONDITION = z.strictObject({
 const STORE = z.object({ conditions: z.optional(z.array(CONDITION)) });
 
 /** The API server gives every namespace this label. */
-const NAME_LABEL = 'kubernetes.io/metadata.name';
+export const NAME_LABEL = 'kubernetes.io/metadata.name';
 
 /**
  * One name, expression or selector that matches is enough, in any of the conditions.

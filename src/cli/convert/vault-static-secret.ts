@@ -1,7 +1,5 @@
 /** Makes an entry from a VaultStaticSecret. */
 import * as z from 'zod/mini';
-import { parseGoDuration } from '../../shared/base/duration.ts';
-import { text as asText, fields } from '../../shared/base/json.ts';
 import type { Difference, Entry } from './entry.ts';
 import { type KeySource, KvSecret, withoutEmptyParts } from './kv-secret.ts';
 import {
@@ -103,9 +101,7 @@ export function fromVaultStaticSecret(object: InputObject, objects: Objects): En
   const isWhole = chosen === undefined || keys.has('_raw');
   const reads = [{ secret, parts: isWhole ? undefined : [...chosen, ...templates.values()] }];
   const valuesLike = 'vault-secrets-operator';
-  const isInstant = fields(spec.syncConfig)['instantUpdates'] === true;
-  const interval = isInstant ? 0 : parseGoDuration(asText(spec.refreshAfter) ?? '') || undefined;
-  return { name, type, labels, annotations, from, keys, valuesLike, interval, reads, differences };
+  return { name, type, labels, annotations, from, keys, valuesLike, reads, differences };
 }
 
 /** Adds the templates and filters of the SecretTransformations to the object's own. */

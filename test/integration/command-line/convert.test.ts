@@ -24,12 +24,5 @@ test('convert takes several files and standard input, without a configuration, a
     },
   );
   assert.deepEqual([status, stderr], [0, '']);
-  assert.deepEqual(readdirSync(folder.file('out')), [
-    '_flux',
-    '_grants.yaml',
-    '_objects',
-    '_secrets',
-    'billing.yaml',
-    'shop.yaml',
-  ]);
+  assert.deepEqual(readdirSync(folder.file('out/vaultsecrets')), ['billing.yaml', 'shop.yaml']);
 });

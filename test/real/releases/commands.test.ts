@@ -155,8 +155,8 @@ test('check', async (t) => {
 });
 
 test('convert', async (t) => {
-  const flags = { outputDir: new ScratchFolder('converted').path, force: true };
   const load: Command['load'] = async (checkout) => {
+    const flags = { outputDir: new ScratchFolder('converted').path, force: true };
     type Support = typeof import('../../support/convert.ts');
     const { converted } = await moduleOf<Support>(checkout, 'test/support/convert.ts');
     return async (input) => {

@@ -13,7 +13,7 @@ const LOGIN = { user: 'mail', password: 'hunter2' };
 const RENAMED = { user: 'mail', pass: 'hunter2' };
 
 async function entryOf(...objects: object[]): Promise<Partial<Entry>> {
-  const { takeOver: _, ...entry } = (await converted(objects)).valuesIn('shop.yaml').secrets.app;
+  const { takeOver: _, ...entry } = (await converted(objects)).specsIn('shop').app;
   return { ...entry, takeOverIfEqual: true };
 }
 

@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import { loadOptions } from '../../../../src/cli/common/access/options/load-options.ts';
 import { atTheEnd } from '../../../support/config/config-text.ts';
 import { settingsOf } from '../../../support/config/load.ts';
-import { converted, externalSecret, store, teams } from '../../../support/convert.ts';
+import { converted, externalSecret, store } from '../../../support/convert.ts';
 import { checkManyPaths } from '../../../support/doctor/many-paths.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { startOpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
@@ -54,17 +54,20 @@ test('the controllers take those grants even if each is for another namespace', 
   assert.equal(settingsOf(config).namespaceRoles?.grants.length, OBJECTS);
 });
 
-test('a shared writer can read exactly its 1,500 paths, and the controllers only their metadata', async () => {
+test('a namespace can read exactly its 1,500 paths, and the controllers only their metadata', async () => {
   // Raft storage limits the size of a policy.
   await using onRaft = await startOpenBaoPersistent();
-  const { textOf } = await converted(teams(300), { sharedWriter: 'writers' });
+  const objects = Array.from({ length: 1_500 }, (_, index) =>
+    externalSecret({ dataFrom: [{ extract: { key: pathOf(index) } }] }, { name: `app-${index}` }),
+  );
+  const { textOf } = await converted([store(), ...objects]);
   const grants = grantsIn(textOf('_grants.yaml'));
   await kvOn(onRaft);
   await new Administrator(onRaft).setsUp({ ...planFor(onRaft, tokenIssuer()), grants });
   const names = grants.flatMap(({ read }) => read).map((path) => path.replace('secret/', ''));
   // Vault evaluates the whole policy for each path, so asking about all of them would take minutes.
   const sample = names.filter((_, index) => index % 30 === 29);
-  const others = ['teams/team-0/other', 'teams/team-0/db/below', 'apps/team-0/db'];
+  const others = [pathOf(1_500), `${pathOf(0)}/below`, 'apps/team-0/db'];
   const readableWith = async (
     policies: readonly string[],
     endpoint: string,
@@ -85,7 +88,7 @@ test('a shared writer can read exactly its 1,500 paths, and the controllers only
   };
   const role = await onRaft.request<{ data: { token_policies: string[] } }>(
     'GET',
-    'auth/prod-pods/role/sa_writers_converted-writer',
+    'auth/prod-pods/role/shop',
   );
   assert.equal(await readableWith(role.data.token_policies, 'data', sample), 50);
   assert.equal(await readableWith(role.data.token_policies, 'data', others), 0);

@@ -9,8 +9,6 @@ import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 const reading = (key: string, metadata: object = {}, ref: object = {}) =>
   externalSecret({ dataFrom: [{ extract: { key, ...ref } }] }, metadata);
 
-const WRITER = { 'service-accounts': ['converted-writer'] };
-
 for (const [vault, key, from, granted = from, engines] of [
   [{}, '/a/b', 'secret/a/b'],
   [{}, 'secret/a', 'secret/a'],
@@ -22,10 +20,14 @@ for (const [vault, key, from, granted = from, engines] of [
   [{ path: 'old', version: 'v1' }, 'old/data/a', 'old/data/a', undefined, { old: 1 }],
 ] as const) {
   test(`the key ${key} in the store ${JSON.stringify(vault)} is ${from}, with a grant that setup accepts`, async () => {
-    const { valuesIn, textOf } = await converted([store(vault), reading(key)]);
-    assert.equal(valuesIn('shop.yaml').secrets.app.from, from);
-    const grants = [{ namespaces: ['shop'], ...WRITER, read: [granted] }];
-    assert.deepEqual(valuesIn('_grants.yaml'), { ...(engines && { engines }), grants });
+    const { specsIn, valuesIn, textOf } = await converted([store(vault), reading(key)]);
+    assert.equal(specsIn('shop').app.from, from);
+    const grants = [{ namespaces: ['shop'], read: [granted] }];
+    assert.deepEqual(valuesIn('_grants.yaml'), {
+      'real-secrets': true,
+      ...(engines && { engines }),
+      grants,
+    });
     loadOptions({ filename: 'access.yaml' }, () => textOf('_grants.yaml'));
   });
 }
@@ -59,22 +61,33 @@ test('the files have only what a person would write, and no label by which a too
     reading('apps/shop/a', { labels, annotations }, { version: '3' }),
   ]);
   assert.equal(
-    textOf('shop.yaml'),
-    `# The values of the chart vault-secrets in the namespace shop.
-secrets:
-  app:
-    from: secret/apps/shop/a?version=3
-    labels:
-      team: 'on'
-    takeOver: if-equal
-  db:
-    keys:
-      url: |-
-        {{ with textFields (dict "pass" (secret "secret/data/apps/shop/pass").Data.data.a) }}db://{{ .pass }}
-        {{ end }}
-    constants:
-      user: shop
-    takeOver: if-equal
+    textOf('vaultsecrets/shop.yaml'),
+    `---
+apiVersion: secret.boostport.com/v1
+kind: VaultSecret
+metadata:
+  name: app
+  namespace: shop
+spec:
+  from: secret/apps/shop/a?version=3
+  labels:
+    team: 'on'
+  takeOver: if-equal
+---
+apiVersion: secret.boostport.com/v1
+kind: VaultSecret
+metadata:
+  name: url
+  namespace: shop
+spec:
+  name: db
+  keys:
+    url: |-
+      {{ with textFields (dict "pass" (secret "secret/data/apps/shop/pass").Data.data.a) }}db://{{ .pass }}
+      {{ end }}
+  constants:
+    user: shop
+  takeOver: if-equal
 `,
   );
 });
@@ -83,7 +96,6 @@ test("the grants are those that the user's layout and access file lack", async (
   const accessFile = new ScratchFolder('access').write(
     'access.yaml',
     stringify({
-      registry: 'registry.example/team',
       folder: 'teams/{namespace}',
       namespaces: ['shop', 'billing'],
       grants: [{ namespaces: ['shop'], read: ['secret/granted/*'] }],
@@ -97,12 +109,11 @@ test("the grants are those that the user's layout and access file lack", async (
   assert.deepEqual(valuesIn('_grants.yaml').grants, [
     {
       namespaces: ['billing'],
-      ...WRITER,
       read: ['secret/granted/a', 'secret/teams/shop', 'secret/teams/shop/db'],
     },
-    { namespaces: ['billing', 'shop'], ...WRITER, read: ['secret/teams/shopping/db'] },
+    { namespaces: ['billing', 'shop'], read: ['secret/teams/shopping/db'] },
   ]);
-  assert.equal(valuesIn('shop.yaml').global.imageRegistry, 'registry.example/team');
+  assert.match(printed, /opens all fields of its secret to every pod of the namespace/);
   assert.match(printed, /gets no role/);
 });
 
@@ -129,12 +140,12 @@ test('a template that takes namesake fields of one secret names that secret once
   }));
   const target = { template: { data: { both: '{{ .a }}:{{ .b }}' } } };
   for (const sources of [{ data }, { dataFrom: [{ extract: { key: 'db' } }] }]) {
-    const { valuesIn, printed } = await converted([
+    const { specsIn, printed } = await converted([
       store(),
       externalSecret({ ...sources, target }),
       reading('db', { namespace: 'billing' }),
     ]);
-    assert.deepEqual(valuesIn('shop.yaml').secrets.app.keys, {
+    assert.deepEqual(specsIn('shop').app.keys, {
       both: '{{ with textFields (secret "secret/data/db").Data.data }}{{ .a }}:{{ .b }}{{ end }}',
     });
     assert.match(printed, /- secret\/db for shop/);
@@ -146,9 +157,9 @@ test('no file is written if one exists, unless that is asked for', async () => {
   const next = [store(), reading('b', { namespace: 'billing' }), reading('b')];
   const refused = await converted(next, { outputDir });
   assert.deepEqual([refused.code, refused.names], [2, names]);
-  assert.match(textOf('shop.yaml'), /secret\/a/);
+  assert.match(textOf('vaultsecrets/shop.yaml'), /secret\/a/);
   assert.equal((await converted(next, { outputDir, force: true })).code, 0);
-  assert.match(textOf('shop.yaml'), /secret\/b/);
+  assert.match(textOf('vaultsecrets/shop.yaml'), /secret\/b/);
 });
 
 test("a repository's folders are read, and only an operator's unreadable file is reported", async () => {
@@ -178,16 +189,46 @@ test('the grants name apply, and the engines are marked as only for Terraform', 
   const { textOf } = await converted([store({ path: 'teams' }), reading('a')]);
   assert.match(
     textOf('_grants.yaml'),
-    /^# .* run kubernetes-vault apply -f access\.yaml\ngrants:[^#]*# .*only if you use Terraform\.\nengines:/,
+    /^# .* run kubernetes-vault apply -f access\.yaml\n#.*\nreal-secrets: true\n#.*every pod.*\ngrants:[^#]*# .*only if you use Terraform\.\nengines:/,
   );
 });
 
 test('a grant counts although the access file does not list its engine', async () => {
   const accessFile = new ScratchFolder('access').write(
     'access.yaml',
-    'grants: [{ namespaces: [shop], read: [teams/a, teams/data/data/b] }]',
+    'real-secrets: true\ngrants: [{ namespaces: [shop], read: [teams/a, teams/data/data/b] }]',
   );
   const objects = [store({ path: 'teams' }), reading('a'), reading('data/b', { name: 'other' })];
   const { textOf } = await converted(objects, { accessFile });
-  assert.match(textOf('_grants.yaml'), /needs no further grant/);
+  assert.match(textOf('_grants.yaml'), /^# The access file needs no change/);
+});
+
+test('--shared-writer, and a folder with the Helm values of 2.0.0, are refused with what to do', async () => {
+  const objects = [store(), reading('a')];
+  const shared = await converted(objects, { sharedWriter: 'writers' });
+  assert.deepEqual([shared.code, shared.names], [2, []]);
+  assert.match(shared.printed, /Omit it/);
+
+  const folder = new ScratchFolder('former');
+  folder.write('_flux/shop.yaml', 'kind: HelmRelease');
+  const former = await converted(objects, { outputDir: folder.path, force: true });
+  assert.deepEqual([former.code, former.names], [2, []]);
+  assert.match(former.printed, /another --output-dir/);
+});
+
+test('two kinds of object with one name each get a VaultSecret', async () => {
+  const destination = { name: 'other', create: true };
+  const { specsIn } = await converted([store(), reading('a'), staticSecret({}, { destination })]);
+  assert.partialDeepStrictEqual(specsIn('shop'), {
+    app: { from: 'secret/a' },
+    'app-2': { name: 'other', from: 'secret/db' },
+  });
+});
+
+test('Flux is told to leave a dollar sign with braces alone', async () => {
+  const target = { template: { data: { a: '$'.concat('{HOME}') } } };
+  const { valuesIn } = await converted([store(), externalSecret({ target })]);
+  assert.deepEqual(valuesIn('vaultsecrets/shop.yaml').metadata.annotations, {
+    'kustomize.toolkit.fluxcd.io/substitute': 'disabled',
+  });
 });

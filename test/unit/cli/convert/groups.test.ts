@@ -7,11 +7,12 @@ import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 const folder = new ScratchFolder('convert-groups');
 folder.write(
   'access.yaml',
-  `namespaces: [pay, writers]
+  `namespaces: [pay]
+real-secrets: true
 grants:
   - { namespaces: ['*'], read: [secret/shared/registry] }
-  - { namespaces: [pay, writers], service-accounts: [converted-writer], read: [secret/private/mail] }
-  - { namespaces: [pay, writers], service-accounts: [ledger], read: [secret/private/ledger] }
+  - { namespaces: [pay], read: [secret/shared/mail] }
+  - { namespaces: [pay], service-accounts: [ledger], read: [secret/private/ledger] }
 groups:
   - { name: previews, namespaces: ['pr-*'], folder: previews/web, read: [secret/test/mail] }
 `,
@@ -21,22 +22,15 @@ const accessFile = folder.file('access.yaml');
 const reading = (namespace: string, ...keys: string[]) =>
   keys.map((key, n) => served(namespace, `s${n}`, { dataFrom: [{ extract: { key } }] }));
 
-for (const sharedWriter of [undefined, 'writers']) {
-  test(`${sharedWriter ? 'a shared' : "a namespace's"} writer lacks only what another service account has`, async () => {
-    const objects = reading('pay', 'shared/registry', 'private/mail', 'private/ledger');
-    const flags = { accessFile, ...(sharedWriter && { sharedWriter }) };
-    const { valuesIn } = await converted([store(), ...objects], flags);
-    assert.deepEqual(valuesIn('_grants.yaml').grants, [
-      {
-        namespaces: [sharedWriter ?? 'pay'],
-        'service-accounts': ['converted-writer'],
-        read: ['secret/private/ledger'],
-      },
-    ]);
+test('a VaultSecret has the grants of its namespace, but not those of a service account', async () => {
+  const objects = reading('pay', 'shared/registry', 'shared/mail', 'private/ledger');
+  const { valuesIn } = await converted([store(), ...objects], { accessFile });
+  assert.deepEqual(valuesIn('_grants.yaml'), {
+    grants: [{ namespaces: ['pay'], read: ['secret/private/ledger'] }],
   });
-}
+});
 
-test("a writer in a group's namespace has the group's folder and paths, and no folder of its own", async () => {
+test("a VaultSecret in a group's namespace has the group's folder and paths, and no folder of its own", async () => {
   const objects = [
     ...reading('pr-1', 'previews/web/app', 'test/mail', 'shared/registry', 'apps/pr-1/app'),
     ...reading('pr-2', 'apps/pr-1/app'),
@@ -50,11 +44,4 @@ test("a writer in a group's namespace has the group's folder and paths, and no f
     printed,
     /all of them could read.*\n +- secret\/apps\/pr-1\/app for the group previews/,
   );
-});
-
-test("a shared writer can't run in a group's namespace", async () => {
-  const flags = { accessFile, sharedWriter: 'pr-writers' };
-  const { code, printed, names } = await converted([store(), ...reading('pay', 'a')], flags);
-  assert.deepEqual([code, names], [2, []]);
-  assert.match(printed, /belongs to the group previews/);
 });

@@ -13,9 +13,9 @@ const SETTINGS = { json: '{"id":12345678,"rate":1.10}' };
 const TYPED = { none: null, zero: 0, off: false, map: { b: [1, null], a: '<' }, list: ['a', 1] };
 
 async function secretOf(...objects: object[]) {
-  const { code, printed, valuesIn } = await converted(objects);
+  const { code, printed, specsIn } = await converted(objects);
   assert.equal(code, 0, printed);
-  const { takeOver, from = [], ...entry } = valuesIn('shop.yaml').secrets.app;
+  const { takeOver, from = [], ...entry } = specsIn('shop').app;
   using world = new WriterWorld();
   for (const [path, data] of Object.entries({
     db: DB,
@@ -248,8 +248,8 @@ test('a template keeps its lines, comments and trim markers in a block', async (
     '  "b" (secret "secret/data/mail").Data.data.user) -}}',
     ...lines,
     '{{ end }}',
-  ].join('\n        ');
-  const text = (await converted([store(), object])).textOf('shop.yaml');
+  ].join('\n      ');
+  const text = (await converted([store(), object])).textOf('vaultsecrets/shop.yaml');
   assert.ok(text.includes(block), text);
   assert.deepEqual(await secretOf(store(), object), {
     login: 'shop: \n  mail\n',
@@ -258,7 +258,7 @@ test('a template keeps its lines, comments and trim markers in a block', async (
 });
 
 test('a template that only prints a key which must exist becomes a line', async () => {
-  const { valuesIn } = await converted([
+  const { specsIn } = await converted([
     store(),
     externalSecret({
       dataFrom: [extract('db')],
@@ -266,7 +266,7 @@ test('a template that only prints a key which must exist becomes a line', async 
       ...templated({ a: '{{ .user }}', b: '{{ index . "a-b" }}' }),
     }),
   ]);
-  assert.deepEqual(valuesIn('shop.yaml').secrets.app.keys, {
+  assert.deepEqual(specsIn('shop').app.keys, {
     a: 'secret/db#user',
     b: 'secret/mail#token',
   });
@@ -331,7 +331,7 @@ for (const [what, transformation, expected] of [
   });
 }
 
-test("any constant stays the same text in the values, as Helm's parser reads them", async () => {
+test('any constant stays the same text in the VaultSecret, as kubectl reads it', async () => {
   const tricky = fc.constantFrom(
     'yes',
     'n',
@@ -359,6 +359,6 @@ test("any constant stays the same text in the values, as Helm's parser reads the
   const constants = Object.fromEntries(
     samples.flatMap((text, n) => (text.includes('{{') ? [] : [[`${n}`, text]])),
   );
-  const { valuesIn } = await converted([store(), externalSecret(templated(constants))]);
-  assert.deepEqual(valuesIn('shop.yaml').secrets.app.constants, constants);
+  const { specsIn } = await converted([store(), externalSecret(templated(constants))]);
+  assert.deepEqual(specsIn('shop').app.constants, constants);
 });

@@ -21,14 +21,15 @@ for (const [what, other] of [
 test('a push of the Secret, or a merge in another namespace, leaves the object convertible', async () => {
   const push = { ...externalSecret({ selector: { secret: { name: 'app' } } }), kind: 'PushSecret' };
   const elsewhere = merging({}, { namespace: 'billing' });
-  const { valuesIn } = await converted([store(), externalSecret(DB), push, elsewhere]);
-  assert.deepEqual(Object.keys(valuesIn('shop.yaml').secrets), ['app']);
+  const { specsIn } = await converted([store(), externalSecret(DB), push, elsewhere]);
+  assert.deepEqual(Object.keys(specsIn('shop')), ['app']);
 });
 
-test('equal objects for one Secret get one entry, and each is counted and listed once', async () => {
+test('equal objects for one Secret get one VaultSecret, and each is counted and listed once', async () => {
   const named = (name: string) => externalSecret({ ...DB, target: { name: 'db' } }, { name });
-  const { printed, textOf } = await converted([store(), ...['a', 'b', 'a'].map(named)]);
+  const { printed, textOf, specsIn } = await converted([store(), ...['a', 'b', 'a'].map(named)]);
   assert.match(printed, /^Converted 2 of 2 /);
+  assert.deepEqual(Object.keys(specsIn('shop')), ['a']);
   const namesIn = (list: string) => textOf(`${list}/shop.yaml`).match(/(?<=^ {6}name: ).*/gm);
   assert.deepEqual([namesIn('_objects')?.sort(), namesIn('_secrets')], [['a', 'b'], ['db']]);
 });

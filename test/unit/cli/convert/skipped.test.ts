@@ -42,12 +42,6 @@ for (const [what, objects, says] of [
   ['a search', externalSecret({ dataFrom: [{ find: {} }] }), /dataFrom\.find/],
   ['a push', { ...externalSecret({}), kind: 'PushSecret' }, /pushes/],
   ['a lease', ofVso('VaultDynamicSecret', {}), /lease/],
-  ['kube-system', externalSecret(DB, { namespace: 'kube-system' }), /no writer/],
-  [
-    "the controllers' namespace",
-    externalSecret(DB, { namespace: 'kubernetes-vault' }),
-    /no writer/,
-  ],
   ['a path as its namespace', externalSecret(DB, { namespace: '../up' }), /no valid namespace/],
   [
     'a merge into a Secret',
@@ -95,39 +89,21 @@ for (const [what, objects, says] of [
   ],
 ] as const) {
   test(`an object with ${what} is skipped`, async () => {
-    const { code, printed, names, valuesIn } = await converted([...GOOD, objects].flat());
+    const { code, printed, names, specsIn } = await converted([...GOOD, objects].flat());
     assert.match(printed.slice(printed.indexOf('What is skipped')), says);
     assert.match(printed, / \S+\/app\n {4}(?:It|Each) .+\n {4}→ ./);
     assert.doesNotMatch(printed, /hunter2/);
-    assert.deepEqual([code, names], [1, ['_grants.yaml', 'shop.yaml']]);
-    assert.deepEqual(Object.keys(valuesIn('shop.yaml').secrets), ['a', 'b']);
+    assert.deepEqual([code, names], [1, ['_grants.yaml', 'vaultsecrets/shop.yaml']]);
+    assert.deepEqual(Object.keys(specsIn('shop')), ['a', 'b']);
   });
 }
 
 test('--vault chooses the Vault, by each of its names', async () => {
   const objects = [...GOOD, ...ofStore(store({ server: 'https://other' }, 'other'))];
   const secretsWith = async (...vault: string[]) =>
-    Object.keys((await converted(objects, { vault })).valuesIn('shop.yaml').secrets);
+    Object.keys((await converted(objects, { vault })).specsIn('shop'));
   assert.deepEqual(await secretsWith('https://other/'), ['app']);
   assert.deepEqual(await secretsWith('https://other', 'https://vault:8200'), ['a', 'app', 'b']);
-});
-
-test('a ClusterExternalSecret is skipped, unless the input has the objects that it has made', async () => {
-  const parent = { ...externalSecret({}), kind: 'ClusterExternalSecret' };
-  const child = externalSecret(DB, { ownerReferences: [{ kind: parent.kind, name: 'app' }] });
-  assert.equal((await converted([...GOOD, parent])).code, 1);
-  const { code, printed } = await converted([...GOOD, parent, child]);
-  assert.equal(code, 0);
-  assert.match(printed, /a new namespace gets none/);
-});
-
-test('a namespace gets no more entries than the chart takes', async () => {
-  const annotations = { note: '&'.repeat(750) };
-  const objects = Array.from({ length: 220 }, (_, n) =>
-    externalSecret(DB, { name: `s${n}`, annotations }),
-  );
-  const { code, valuesIn } = await converted([store(), ...objects]);
-  assert.deepEqual([code, Object.keys(valuesIn('shop.yaml').secrets).length], [1, 208]);
 });
 
 test('for objects without a namespace, the first remedy is an export', async () => {

@@ -28,7 +28,7 @@ test('a mount, a folder or a field may be named data', async () => {
     ['data', 'ftp', 'data'],
     ['legacy', 'data/ftp', 'password'],
   ] as const) {
-    const { valuesIn } = await convertedWith({ path, version: 'v1' }, key, property);
-    assert.equal(valuesIn('shop.yaml').secrets.app.keys.a, `${path}/${key}#${property}`);
+    const { specsIn } = await convertedWith({ path, version: 'v1' }, key, property);
+    assert.equal(specsIn('shop').app.keys.a, `${path}/${key}#${property}`);
   }
 });

@@ -20,11 +20,11 @@ test('labels and annotations that Argo CD and Flux act on stay, and the marks of
     'reconcile.external-secrets.io/created-by',
   ];
   const all = { ...kept, ...Object.fromEntries(marks.map((key) => [key, 'a'])) };
-  const { valuesIn } = await converted([
+  const { specsIn } = await converted([
     store(),
     externalSecret(DB, { labels: all, annotations: all }),
   ]);
-  const { labels, annotations } = valuesIn('shop.yaml').secrets.app;
+  const { labels, annotations } = specsIn('shop').app;
   assert.deepEqual([labels, annotations], [kept, kept]);
 });
 
@@ -34,11 +34,11 @@ test('the provider for OpenBao takes a key as it is, below the mount kv by defau
     ['secret', 'secret/db', 'secret/secret/db#tls.crt'],
     [undefined, 'team/db', 'kv/team/db#tls.crt'],
   ]) {
-    const { valuesIn, printed } = await converted([
+    const { specsIn, printed } = await converted([
       { ...store(), spec: { provider: { openBao: { server: 'https://bao', path } } } },
       externalSecret({ data: [{ secretKey: 'a', remoteRef: { key, property: 'tls.crt' } }] }),
     ]);
-    assert.equal(valuesIn('shop.yaml').secrets.app.keys.a, line);
+    assert.equal(specsIn('shop').app.keys.a, line);
     assert.doesNotMatch(printed, /property with a dot/);
   }
 });
@@ -133,7 +133,7 @@ test('a grant is also listed if the object that takes more of its secret is skip
     [true, merging(taking('admin', 'secret/data/db'))],
     [true, merging(inStore('missing'))],
     [true, externalSecret({ ...DB, unknown: 1 }, pay)],
-    [true, externalSecret(DB, { namespace: 'kube-system' })],
+    [true, externalSecret(DB, { namespace: 'Invalid' })],
     [true, externalSecret({ dataFrom: [{ find: {} }] }, pay)],
     [true, externalSecret({ ...inStore('missing'), data: [], dataFrom: [{ find: {} }] }, pay)],
     [
