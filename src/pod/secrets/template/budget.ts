@@ -41,10 +41,16 @@ export class Budget {
   #work = 0;
   /** The size of each list and map that a function has returned, including everything that it contains. */
   readonly #sizes = new WeakMap<object, number>();
+  readonly #share: number;
+
+  /** @param share the part of each limit that this evaluation gets */
+  constructor(share = 1) {
+    this.#share = share;
+  }
 
   /** @param fieldCount how many fields the step accesses, as in `.a.b.c` */
   countStep(offset: number, fieldCount = 0): void {
-    if (++this.#steps > MAX_STEPS)
+    if (++this.#steps > MAX_STEPS * this.#share)
       throw new OverBudget('this template takes too many steps', offset);
     this.#spend(fieldCount * WORK_PER_FIELD, offset);
   }
@@ -73,16 +79,17 @@ export class Budget {
 
   /** @param bytes the size of all values that are in use */
   checkHeld(bytes: number, offset: number): void {
-    if (bytes <= MAX_HELD_MIB * 2 ** 20) return;
+    const maxMiB = MAX_HELD_MIB * this.#share;
+    if (bytes <= maxMiB * 2 ** 20) return;
     throw new OverBudget(
-      `this template's values take more than ${MAX_HELD_MIB} MiB: keep fewer or smaller ones`,
+      `this template's values take more than ${maxMiB} MiB: keep fewer or smaller ones`,
       offset,
     );
   }
 
   #spend(work: number, offset: number): void {
     this.#work += work;
-    if (this.#work <= MAX_WORK) return;
+    if (this.#work <= MAX_WORK * this.#share) return;
     throw new OverBudget(
       'this template processes too much data: move large values and lists out of its loops',
       offset,

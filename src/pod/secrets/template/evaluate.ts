@@ -29,12 +29,14 @@ type Held = {
   readonly lacking?: Lacking | undefined;
 };
 
-/** How a template imitates the tool that it was written for. */
-export interface Imitation {
+/** The first two make a template imitate the tool that it was written for. */
+export interface EvaluationOptions {
   /** What to print for a null or a missing field, which is otherwise an error. */
   readonly noValue?: string | undefined;
   /** Whether `parseJSON` rounds numbers and arithmetic overflows, as in Go. An app may rely on those bytes. */
   readonly roundsNumbers?: boolean | undefined;
+  /** The part of a pod's budget that the template gets, if it shares its process with other teams. */
+  readonly budgetShare?: number | undefined;
 }
 
 /** These functions accept a missing field, so that a template can test for it. `and` and `or` accept one too. */
@@ -63,10 +65,10 @@ const UNKNOWN: Value = new Map();
 export function evaluateTemplate(
   nodes: readonly Node[],
   callExternal: CallExternal,
-  imitation: Imitation,
+  options: EvaluationOptions,
   gaps?: GapTracker,
 ): string {
-  const evaluation = new Evaluation(callExternal, imitation, gaps);
+  const evaluation = new Evaluation(callExternal, options, gaps);
   evaluation.run(nodes, TOP_LEVEL_DOT);
   return evaluation.output;
 }
@@ -74,7 +76,7 @@ export function evaluateTemplate(
 class Evaluation {
   output = '';
   readonly #callExternal: CallExternal;
-  readonly #budget = new Budget();
+  readonly #budget: Budget;
   readonly #variables = new Variables<Held>(({ size }) => {
     this.#bytesInVariables -= size;
   });
@@ -87,10 +89,11 @@ class Evaluation {
 
   constructor(
     callExternal: CallExternal,
-    { noValue, roundsNumbers }: Imitation,
+    { noValue, roundsNumbers, budgetShare }: EvaluationOptions,
     gaps?: GapTracker,
   ) {
     this.#callExternal = callExternal;
+    this.#budget = new Budget(budgetShare);
     this.#noValue = noValue;
     this.#gaps = gaps;
     this.#functions = roundsNumbers ? roundingFunctions : functions;

@@ -10,7 +10,7 @@ import {
   type SecretRequest,
   slashOf,
 } from '../read/request.ts';
-import { evaluateTemplate, type Imitation, UNREAD_SECRET } from './evaluate.ts';
+import { type EvaluationOptions, evaluateTemplate, UNREAD_SECRET } from './evaluate.ts';
 import { type Gap, GapTracker } from './gaps.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
@@ -44,7 +44,7 @@ export type ReadSecret = (request: SecretRequest, upcoming: Upcoming) => Promise
  */
 export type Upcoming = (accepts: (request: SecretRequest) => boolean) => SecretRequest[];
 
-export interface Template extends Imitation {
+export interface Template extends EvaluationOptions {
   readonly source: string;
   readonly nodes: readonly Node[];
   /** The requests that every rendering makes. Those inside `if` or `range` are discovered only during rendering. */
@@ -53,7 +53,11 @@ export interface Template extends Imitation {
   readonly folder?: string | undefined;
   /** Is called after a rendering, for each null or missing field that it has printed. */
   readonly onGap?: (gap: Gap) => void;
+  /** Decides when each evaluation may block the process. By default, it runs at once. */
+  readonly inCpuTurn?: InCpuTurn | undefined;
 }
+
+export type InCpuTurn = <T>(compute: () => T) => Promise<T>;
 
 /** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
 export class TemplateError extends Error {
@@ -134,7 +138,7 @@ export async function renderTemplate(
   environment: Environment = {},
   warn?: (request: SecretRequest, message: string) => void,
 ): Promise<Buffer> {
-  const { source, nodes, folder, onGap } = template;
+  const { source, nodes, folder, onGap, inCpuTurn = async (compute) => compute() } = template;
   const answers = new Map<string, StrictMap>();
   const secrets: [SecretRequest, SecretData][] = [];
   const evaluate = (onUnread: (request: SecretRequest) => Value, gaps?: GapTracker) => {
@@ -169,10 +173,8 @@ export async function renderTemplate(
     try {
       const gaps = onGap && new GapTracker();
       // The evaluator's strings hold one byte per character, and the latin1 encoding keeps those bytes unchanged.
-      const content = withPosition(
-        source,
-        () => Buffer.from(evaluate(interrupt, gaps), 'latin1'),
-        secrets,
+      const content = await inCpuTurn(() =>
+        withPosition(source, () => Buffer.from(evaluate(interrupt, gaps), 'latin1'), secrets),
       );
       for (const [request, data] of secrets)
         if (data.wasReadAsKvV1()) warn?.(request, KV_V1_WARNING);
