@@ -124,7 +124,7 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
   // With any other mistake, a Secret that is deleted on this advice could not be written again.
   if (causes.length > 0 && mistakes.length === 0) {
     throw new RejectedError(
-      'it is immutable, or has another type: correct type in the values, or delete the Secret to have it written again',
+      'it is immutable, or has another type: correct type in the entry, or delete the Secret to have it written again',
       { cause: 'immutable' },
     );
   }

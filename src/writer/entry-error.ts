@@ -11,12 +11,22 @@ type Details = Pick<EntryDetails, 'cause' | 'dataKey' | 'field'>;
 export class EntryError extends InitError {
   readonly original: InitError;
   readonly details: Details;
+  readonly trace: Trace;
 
-  constructor(original: InitError, details: Details) {
+  constructor(original: InitError, details: Details, trace: Trace = {}) {
     super(original.reason, original.diagnosis);
     this.original = original;
     this.details = details;
+    this.trace = trace;
   }
+}
+
+/** What the requests for one source have been. */
+export interface Trace {
+  /** A template has computed a path or an argument, so the error's message may hold a part of a secret. */
+  isComputed?: true;
+  /** The path that Vault has not served, and its answer. */
+  refusal?: { readonly path: string; readonly words: string };
 }
 
 export function unusable(
@@ -29,13 +39,13 @@ export function unusable(
 }
 
 /** Adds the details to an error from rendering one source. Any error but an InitError is a bug, and stays as it is. */
-export function inSource(error: unknown, dataKey: string | undefined): unknown {
+export function inSource(error: unknown, dataKey: string | undefined, trace: Trace): unknown {
   if (error instanceof EntryError)
-    return new EntryError(error.original, { ...error.details, dataKey });
+    return new EntryError(error.original, { ...error.details, dataKey }, trace);
   if (!(error instanceof InitError)) return error;
   const { cause, diagnosis } = error;
   const field = cause instanceof TemplateError ? cause.missingName : diagnosis.mistakes?.[0]?.field;
-  return new EntryError(error, { cause: causeOf(error), dataKey, field });
+  return new EntryError(error, { cause: causeOf(error), dataKey, field }, trace);
 }
 
 function causeOf({ cause, diagnosis }: InitError): EntryCause | undefined {

@@ -1,5 +1,4 @@
-import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
-import { ownFolderOf } from '../pod/secrets/plan/own-folder.ts';
+import { hash } from 'node:crypto';
 import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { SecretReader } from '../pod/secrets/read/reader.ts';
@@ -8,26 +7,27 @@ import { concurrencyLimit } from '../shared/base/concurrency-limit.ts';
 import { NO_CHANGE, type SecretChange } from '../shared/wire/secret-changes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { type Api, UnavailableError } from './api.ts';
+import type { WriterDeps } from './deps.ts';
 import { EntryProblems } from './entry-problems.ts';
 import { requireNoNewFlaw } from './flaws.ts';
 import { type Content, KeptSecret } from './kept-secret.ts';
 import type { Entry } from './list.ts';
 import type { Freshness } from './list-check.ts';
 import type { LiveSecret } from './live-secret.ts';
-import { readEntry, replacedAt } from './read-entry.ts';
+import { type ReadHooks, readEntry, replacedAt } from './read-entry.ts';
 import { parseSources, pathsIn, type Source } from './sources.ts';
 
 /** More than one, so that a namespace whose admission webhook hangs doesn't delay the entry's other Secrets. */
 const MAX_CONCURRENT_WRITES = 4;
 
-export interface KeeperDeps extends PodSecretsDeps {
+export interface KeeperDeps extends WriterDeps {
   readonly api: Api;
-  /** Asks the API server whether the release has another list by now. */
-  readonly isListReplaced: (entry: Entry, freshness: Freshness) => Promise<boolean>;
+  /** Asks the API server whether the release has another list by now, or the VaultSecret another spec. */
+  readonly isReplaced: (entry: Entry, freshness: Freshness) => Promise<boolean>;
 }
 
 /** What one loop of refreshes has read. Its answers are newer than the Secrets in `seen`. */
-export interface Reading {
+export interface Reading extends ReadHooks {
   readonly reader: SecretReader;
   readonly seen: Map<KeptSecret, string>;
 }
@@ -53,6 +53,9 @@ interface Progress {
 /** The Secrets that may be written, each as the API server has returned it. One that is gone is undefined. */
 type Found = ReadonlyMap<KeptSecret, LiveSecret | undefined>;
 
+/** The rest of a refresh, after its Secrets have been fetched. */
+export type FinishRefresh = (reading: Reading) => Promise<Outcome>;
+
 /** Keeps the Secrets of one entry up to date. Each entry has a keeper of its own, so that none can stop another. */
 export class EntryKeeper {
   readonly problems: EntryProblems;
@@ -68,11 +71,12 @@ export class EntryKeeper {
   readonly #kvVersions = new Map<string, number>();
   #failures = 0;
 
-  constructor(deps: KeeperDeps, entry: Entry) {
+  /** @param folder what `./` stands for */
+  constructor(deps: KeeperDeps, entry: Entry, folder: string | undefined) {
     this.problems = new EntryProblems(deps, entry);
     this.#deps = deps;
     this.#entry = entry;
-    this.#sources = parseSources(entry, ownFolderOf(deps.environment));
+    this.#sources = parseSources(entry, folder);
     const paths = this.#sources instanceof InitError ? [] : pathsIn(this.#sources);
     this.#secrets = entry.namespaces.map((one) => new KeptSecret(deps, one, entry, paths));
     this.#unwritten = new Set(this.#secrets);
@@ -91,9 +95,32 @@ export class EntryKeeper {
    * step takes, this order keeps an older value from replacing a newer one.
    */
   async refresh(reading: Reading): Promise<Outcome> {
-    const { clock } = this.#deps;
-    const startedAt = clock.now();
+    const finish = await this.beginRefresh();
+    return await finish(reading);
+  }
+
+  /** Several keepers can share an answer from Vault if each of them has got its Secrets before it is requested. */
+  async beginRefresh(): Promise<FinishRefresh> {
+    const startedAt = this.#deps.clock.now();
     const found = await this.#get(startedAt);
+    return (reading) => this.#update(reading, found, startedAt);
+  }
+
+  /** The size of the values that are kept between two refreshes. */
+  get rememberedBytes(): number {
+    const values = this.#secrets.flatMap(({ remembered }) =>
+      Object.entries(remembered?.data ?? {}),
+    );
+    return values.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
+  }
+
+  /** Frees that memory. The next refresh is then like the first one after a restart. */
+  forgetValues(): void {
+    for (const secret of this.#secrets) secret.forget();
+  }
+
+  async #update(reading: Reading, found: Found, startedAt: number): Promise<Outcome> {
+    const { clock } = this.#deps;
     const latest = found.size === 0 ? undefined : await this.#read(reading, found, startedAt);
     const dueTimes = [...reading.reader.answers.values()].flatMap((one) =>
       one ? [replacedAt(one), deletionCheckAt(one, clock)] : [],
@@ -142,14 +169,14 @@ export class EntryKeeper {
    */
   async #isDueToUpgrade(error: unknown): Promise<boolean> {
     if (error instanceof UnavailableError) return false;
-    return await this.#deps.isListReplaced(this.#entry, 'recent').catch(() => false);
+    return await this.#deps.isReplaced(this.#entry, 'recent').catch(() => false);
   }
 
   async #read(reading: Reading, found: Found, startedAt: number): Promise<Content | undefined> {
     forgetOldAnswers(reading, found, this.#deps.clock.now());
     for (const [secret, live] of found)
       for (const path of secret.noteOf(live)?.kv1 ?? []) this.#kvVersions.set(path, 1);
-    const deps = { ...this.#deps, reader: reading.reader, kvVersions: this.#kvVersions };
+    const deps = { ...this.#deps, ...reading, kvVersions: this.#kvVersions };
     const kept = issuedAndNotDue(found, this.#deps.clock.wallClock());
     try {
       if (this.#sources instanceof InitError) throw this.#sources;
@@ -175,12 +202,12 @@ export class EntryKeeper {
     content: Content,
     startedAt: number,
   ): Promise<LiveSecret | undefined> {
-    const { log, isListReplaced } = this.#deps;
+    const { log, isReplaced } = this.#deps;
     try {
       // During an upgrade, the old writer must not undo what the new one has made from a changed entry. Without
       // a note there is nothing to undo, so the Secrets of a first installation can share an answer.
       const freshness = live?.note ? 'current' : 'recent';
-      if (!secret.noteOf(live) && (await isListReplaced(this.#entry, freshness))) return live;
+      if (!secret.noteOf(live) && (await isReplaced(this.#entry, freshness))) return live;
       const edit = live && secret.editOf(live);
       const written = await secret.write(live, content);
       if (edit) this.problems.repaired(secret.name, edit);
@@ -197,7 +224,7 @@ export class EntryKeeper {
 }
 
 function stateOf(live: LiveSecret | undefined): string {
-  return JSON.stringify([live?.data, live?.note]);
+  return hash('sha256', JSON.stringify([live?.data, live?.note]), 'base64');
 }
 
 /**

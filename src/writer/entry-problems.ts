@@ -1,5 +1,4 @@
 import { graceMsOf, type LocalProblem, type UnnamedProblem } from '../pod/base/problems.ts';
-import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
 import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { caProblems } from '../pod/secrets/read/ca-expiry.ts';
 import { problemReasonOf } from '../pod/secrets/refresh/refresher.ts';
@@ -13,6 +12,7 @@ import { expiresSoon } from '../shared/wire/life.ts';
 import type { ProblemReason } from '../shared/wire/problems/reported-by-pods.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { ConflictError, UnavailableError } from './api.ts';
+import type { WriterDeps } from './deps.ts';
 import { EntryError, RejectedError } from './entry-error.ts';
 import { type Edit, NotEqualError, NotOwnedError, OtherTypeError } from './kept-secret.ts';
 import type { Entry } from './list.ts';
@@ -28,12 +28,15 @@ const ENTRY_REASONS: Readonly<Partial<Record<ProblemReason, ProblemReason>>> = {
 /** A single edit is only repaired. A second one within this many refreshes is reported, until as many have passed. */
 const CONTEST_REFRESHES = 3;
 
-/** Its message is only for the log. */
-type Failure = UnnamedProblem & { readonly message: string };
+/** The error is for the log and for a VaultSecret's status. It is never sent to the leader. */
+type Failure = UnnamedProblem & { readonly error: unknown };
+
+/** Only a problem that has kept a refresh from succeeding has an error. */
+export type EntryProblem = LocalProblem & { readonly error?: unknown };
 
 /** What is wrong with one entry and its Secrets. The maps' keys are `NAMESPACE/NAME`. */
 export class EntryProblems {
-  readonly #deps: PodSecretsDeps;
+  readonly #deps: WriterDeps;
   readonly #entry: Entry;
   readonly #failures = new Map<string, Failure>();
   readonly #absent = new Set<string>();
@@ -43,7 +46,7 @@ export class EntryProblems {
   #readFailure: Failure | undefined;
   #deletions: readonly UnnamedProblem[] = [];
 
-  constructor(deps: PodSecretsDeps, entry: Entry) {
+  constructor(deps: WriterDeps, entry: Entry) {
     this.#deps = deps;
     this.#entry = entry;
   }
@@ -53,7 +56,7 @@ export class EntryProblems {
   }
 
   /** A problem with reading from Vault is listed for each Secret, because each may belong to another team. */
-  all(): LocalProblem[] {
+  all(): EntryProblem[] {
     const { name, key = name, namespaces } = this.#entry;
     return namespaces.flatMap((namespace) => {
       const secret = `${namespace}/${name}`;
@@ -137,12 +140,12 @@ export class EntryProblems {
     const line = { secret, entry: this.#entry.key ?? this.#entry.name, reason: message };
     if (error instanceof ConflictError)
       this.#deps.log.info(line, 'retrying a Secret after a conflict');
-    else if (message !== previous?.message)
+    else if (previous === undefined || message !== messageOf(previous.error))
       this.#deps.log.error(line, 'could not update a Secret: leaving it unchanged');
     const time = previous?.reason === reason ? (previous.time ?? startedAt) : startedAt;
     return {
       reason,
-      message,
+      error,
       time,
       reportFrom: previous?.reportFrom ?? time + graceMsOf(reason),
       ...(error instanceof NotEqualError && { keys: error.keys }),

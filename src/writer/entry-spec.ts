@@ -14,6 +14,9 @@ export const NEVER_PRUNED: Texts = {
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
 };
 
+/** With this much, one evaluation holds up the other teams for at most about a quarter of a second. */
+const BUDGET_SHARE = 1 / 8;
+
 /** The owner leaves out the namespace, so that a backup can be restored into another one. */
 export function entryOfObject(namespace: string, name: string, spec: EntrySpec): Entry {
   return { ...entryOf(name, spec, `VaultSecret/${name}`), namespaces: [namespace] };
@@ -42,6 +45,7 @@ function entryOf(key: string, spec: EntrySpec, owner: string): Omit<Entry, 'name
     binaryKeys: sorted(spec.binaryKeys),
     constants: sorted(spec.constants),
     ...(valuesLike && { valuesLike }),
+    budgetShare: BUDGET_SHARE,
     takeOver: takeOver === true,
     ...(takeOver === 'if-equal' && { takeOverIfEqual: true }),
   };

@@ -7,6 +7,7 @@ import { RejectedError } from './entry-error.ts';
 import { digestOf, type Entry } from './list.ts';
 import {
   decodeSecret,
+  describeOwner,
   differingKeys,
   isSameData,
   isUnedited,
@@ -88,6 +89,10 @@ export class KeptSecret {
     return this.#remembered;
   }
 
+  forget(): void {
+    this.#remembered = undefined;
+  }
+
   /**
    * Resolves with undefined if the Secret doesn't exist.
    * @throws NotOwnedError, UnavailableError, or Error
@@ -104,7 +109,7 @@ export class KeptSecret {
     }
     const live = decodeSecret(accepted(answer));
     if (!this.#isOurs(live) && !this.#entry.takeOver && !this.#entry.takeOverIfEqual) {
-      const owner = live.writtenBy ? `the release ${sanitize(live.writtenBy)}` : 'another tool';
+      const owner = live.writtenBy ? describeOwner(live.writtenBy) : 'another tool';
       throw new NotOwnedError(`it belongs to ${owner}: choose another name, or set takeOver`);
     }
     const note = this.noteOf(live);
@@ -217,9 +222,12 @@ export class KeptSecret {
   /** Returns the note if another release has made the Secret from an entry that differs only by that release's name. */
   #noteOfMovedEntry(live: LiveSecret): Note | undefined {
     if (!this.#mayMoveHere(live)) return undefined;
-    const { writtenBy = '', note } = live;
+    const { writtenBy = '', release, note } = live;
     const annotations = { ...this.#entry.annotations, [WRITTEN_BY]: writtenBy };
-    const renamed = { ...this.#entry.labels, [RELEASE_LABEL]: writtenBy.split('/')[1] ?? '' };
+    const renamed = {
+      ...this.#entry.labels,
+      [RELEASE_LABEL]: release ?? writtenBy.split('/')[1] ?? '',
+    };
     const isSame = [renamed, this.#entry.labels].some(
       (labels) => digestOf({ ...this.#entry, labels, annotations }) === note?.entry,
     );

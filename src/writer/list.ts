@@ -26,6 +26,8 @@ export interface Entry {
   readonly takeOverIfEqual?: boolean;
   /** `NAMESPACE/NAME` of the list's ConfigMap. A list that 1.0.0-rc.1 stored doesn't have it, and never has two writers. */
   readonly list?: string;
+  /** Only the cluster's writer sets this: the part of a pod's budget that each template gets. */
+  readonly budgetShare?: number;
   /** Only `inOwnNamespace` sets this: the restored Secret as `NAMESPACE/NAME`, and the release that wrote its original. */
   readonly restored?: { readonly secret: string; readonly writtenBy: string };
 }

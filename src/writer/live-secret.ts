@@ -1,12 +1,16 @@
 /** A Secret as the API server has returned it, and who has set which of its keys. */
 import { fields } from '../shared/base/json.ts';
+import { sanitize } from '../shared/base/sanitize.ts';
 import type { KubeSecret, ManagedFields } from '../shared/wire/kubernetes.ts';
 import { ownsField } from '../shared/wire/managed-fields.ts';
 import { FIELD_MANAGER } from './api.ts';
 import type { Texts } from './list.ts';
 import { NOTE, type Note, parseNote } from './note.ts';
 
-/** The chart sets this annotation to `NAMESPACE/RELEASE`. It survives a backup, unlike the UID and the managed fields. */
+/**
+ * The Secret's owner: `NAMESPACE/RELEASE`, `VaultSecret/NAME` or `AccessFile/KEY`. This annotation survives a backup,
+ * unlike the UID and the managed fields.
+ */
 export const WRITTEN_BY = 'secret.boostport.com/written-by';
 /** Lists the Vault paths of a Secret, for people and for `uses`. The writer never reads it, so anyone may remove it. */
 export const SOURCES = 'secret.boostport.com/sources';
@@ -22,6 +26,7 @@ export interface LiveSecret {
   readonly type: string | undefined;
   readonly data: SecretData;
   readonly writtenBy: string | undefined;
+  readonly release: string | undefined;
   readonly note: Note | undefined;
   readonly hasOwner: boolean;
   /** The keys that are as a writer has applied them along with the note. */
@@ -49,6 +54,7 @@ export function decodeSecret({ metadata = {}, type, data = {} }: KubeSecret): Li
     type,
     data,
     writtenBy: metadata.annotations?.[WRITTEN_BY] || undefined,
+    release: metadata.labels?.[RELEASE_LABEL],
     note: parseNote(metadata.annotations),
     hasOwner: Boolean(metadata.ownerReferences?.length),
     uneditedKeys: new Set(
@@ -64,6 +70,14 @@ export function decodeSecret({ metadata = {}, type, data = {} }: KubeSecret): Li
       ? managers.map(withoutStringData)
       : undefined,
   };
+}
+
+/** @param writtenBy a value of `WRITTEN_BY` */
+export function describeOwner(writtenBy: string): string {
+  const [kind, name = ''] = sanitize(writtenBy).split('/');
+  if (kind === 'VaultSecret') return `the VaultSecret ${name}`;
+  if (kind === 'AccessFile') return `the entry ${name} under secrets in the access file`;
+  return `the release ${sanitize(writtenBy)}`;
 }
 
 function withoutStringData(manager: ManagedFields): ManagedFields {

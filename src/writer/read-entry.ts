@@ -4,29 +4,37 @@ import { isSecretKey } from '../pod/secrets/plan/references.ts';
 import { keepDigits, type SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { caExpiryOf } from '../pod/secrets/read/ca-expiry.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
-import type { RequestedSecret } from '../pod/secrets/read/request.ts';
+import { type RequestedSecret, typedPath } from '../pod/secrets/read/request.ts';
 import type { Gap } from '../pod/secrets/template/gaps.ts';
 import { isEscapedForHelm } from '../pod/secrets/template/helm-escape.ts';
+import type { InCpuTurn } from '../pod/secrets/template/template.ts';
 import { answersIn, type OutputDeps, renderOutputs } from '../pod/secrets/write/outputs.ts';
 import { formatField } from '../pod/secrets/write/render.ts';
 import type { Clock } from '../shared/base/clock.ts';
 import { fieldsIn } from '../shared/base/json.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { decodeFields } from './decode-fields.ts';
-import { inSource, unusable } from './entry-error.ts';
+import { inSource, type Trace, unusable } from './entry-error.ts';
 import { type Flaw, flawOfEscape, flawOfGap, flawOfNull, idOf } from './flaws.ts';
 import type { Content } from './kept-secret.ts';
 import { digestOf, type Entry } from './list.ts';
 import { requireIntact, requireKeyPair, requireLasting } from './never-written.ts';
 import type { Expiry } from './note.ts';
 import { flawOfType } from './secret-types.ts';
-import { pathsIn, type Source } from './sources.ts';
+import { isSpelledOut, pathsIn, type Source } from './sources.ts';
 import { styleOf } from './value-style.ts';
 
-interface ReadDeps extends Omit<OutputDeps, 'plan'> {
-  readonly clock: Clock;
-  /** Replaces the reader's `load`, for a caller that restricts the paths. */
+/** Twice what a Secret can hold, in base64. The API server refuses what is in between, but far more must not fill the memory. */
+const MAX_DATA_LENGTH = 2 * (4 / 3) * 2 ** 20;
+
+export interface ReadHooks {
+  /** Replaces the reader's `load`, for a caller that restricts the paths, or has yet to log in. */
   readonly guard?: (requested: RequestedSecret) => Promise<void>;
+  readonly inCpuTurn?: InCpuTurn;
+}
+
+interface ReadDeps extends Omit<OutputDeps, 'plan'>, ReadHooks {
+  readonly clock: Clock;
   /** For each path in a template, the version of the KV engine that first answered. */
   readonly kvVersions: Map<string, number>;
 }
@@ -52,7 +60,11 @@ export async function readEntry(
   const issued = new Set<string>();
   /** By key, because a later source can override a null. */
   const nulls = new Map<string, Flaw>();
+  let length = 0;
   const set = (key: string, base64: string, isIssued: boolean) => {
+    length += base64.length - (data.get(key)?.length ?? 0);
+    if (length > MAX_DATA_LENGTH)
+      throw unusable('too-large', "the data exceeds Kubernetes' limit of 1 MiB for a Secret");
     data.set(key, base64);
     nulls.delete(key);
     if (isIssued) issued.add(key);
@@ -62,9 +74,12 @@ export async function readEntry(
   const flaws: Flaw[] = [];
   let isMixed = false;
   for (const source of sources) {
-    const { values, answers, gaps } = await render(deps, entry, source, kept !== undefined).catch(
-      (error: unknown) => Promise.reject(inSource(error, source.key)),
-    );
+    const trace: Trace = {};
+    const { values, answers, gaps } = await render(
+      { ...deps, load: tracedLoad(deps, source, kept !== undefined, trace) },
+      entry,
+      source,
+    ).catch((error: unknown) => Promise.reject(inSource(error, source.key, trace)));
     const own = answers.filter(isGenerated);
     generated.push(...own);
     isMixed ||= own.length > 0 && own.length < answers.length;
@@ -86,13 +101,13 @@ export async function readEntry(
   const ofType = flawOfType(entry, secretData);
   if (ofType) flaws.push(ofType);
 
-  const isSpelledOut = (path: string) =>
+  const isNamed = (path: string) =>
     pathsIn(sources).includes(path) || sources.some(({ text }) => text.includes(path));
   const note = {
     entry: digestOf(entry),
     keyCount: data.size,
     kv1: [...deps.kvVersions.keys()]
-      .filter((path) => deps.kvVersions.get(path) === 1 && isSpelledOut(path))
+      .filter((path) => deps.kvVersions.get(path) === 1 && isNamed(path))
       .sort(),
     // A key that mixes a certificate with a KV secret has to follow that secret, so no other process can keep it.
     issued: isMixed ? [] : [...issued].sort(),
@@ -105,23 +120,37 @@ export async function readEntry(
 
 class WouldIssueError extends Error {}
 
+type Load = (requested: RequestedSecret) => Promise<void>;
+
 /** @param skipsIssuing whether a source that would have Vault issue something gives no values instead */
+function tracedLoad(
+  { reader, guard }: ReadDeps,
+  source: Source,
+  skipsIssuing: boolean,
+  trace: Trace,
+): Load {
+  return (requested) => {
+    const { request } = requested;
+    if (skipsIssuing && request.args !== undefined) return Promise.reject(new WouldIssueError());
+    if (!isSpelledOut(request, source)) trace.isComputed = true;
+    reader.onRefusal = ({ words }) => {
+      trace.refusal = { path: typedPath(request), words };
+    };
+    return guard?.(requested) ?? reader.load(requested);
+  };
+}
+
 async function render(
-  deps: ReadDeps,
+  { load, ...deps }: ReadDeps & { readonly load: Load },
   entry: Entry,
   { key, file }: Source,
-  skipsIssuing: boolean,
 ): Promise<Rendered> {
-  const load = (requested: RequestedSecret) =>
-    skipsIssuing && requested.request.args !== undefined
-      ? Promise.reject(new WouldIssueError())
-      : (deps.guard?.(requested) ?? deps.reader.load(requested));
   const gaps: Gap[] = [];
   let isNull = false;
   const onNull = () => {
     isNull = true;
   };
-  const files = [observed(file, (gap) => gaps.push(gap), onNull)];
+  const files = [observed(file, (gap) => gaps.push(gap), onNull, deps.inCpuTurn)];
   const [output] = await renderOutputs({ ...deps, plan: { files } }, load).catch(
     (error: unknown) => (error instanceof WouldIssueError ? [] : Promise.reject(error)),
   );
@@ -139,10 +168,15 @@ async function render(
 }
 
 /** Makes the rendering report each missing field that a template prints, and a single field that is null. */
-function observed(file: PlannedFile, onGap: (gap: Gap) => void, onNull: () => void): PlannedFile {
+function observed(
+  file: PlannedFile,
+  onGap: (gap: Gap) => void,
+  onNull: () => void,
+  inCpuTurn: InCpuTurn | undefined,
+): PlannedFile {
   const { source } = file;
   if (source.kind === 'template')
-    return { ...file, source: { ...source, template: { ...source.template, onGap } } };
+    return { ...file, source: { ...source, template: { ...source.template, onGap, inCpuTurn } } };
   if (source.kind !== 'secret') return file;
   const format = (field: string, value: unknown) => {
     if (value === null) onNull();

@@ -4,6 +4,7 @@ import { withFullPaths } from '../pod/secrets/plan/own-folder.ts';
 import { secretsRequestedBy } from '../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../pod/secrets/plan/planned-file.ts';
 import { splitCertificate } from '../pod/secrets/plan/split-certificate.ts';
+import { type SecretRequest, typedPath } from '../pod/secrets/read/request.ts';
 import { parseTemplate, TemplateError } from '../pod/secrets/template/template.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { unusable } from './entry-error.ts';
@@ -48,6 +49,14 @@ export function pathsIn(sources: readonly Source[]): string[] {
   return [...new Set(requested.map(({ request }) => request.path))];
 }
 
+/** Whether a request shows nothing but the source's own text, even if it is made only under a condition. */
+export function isSpelledOut(request: SecretRequest, { text, file: { source } }: Source): boolean {
+  if (source.kind !== 'template') return true;
+  const [path, folder] = [typedPath(request), `${source.template.folder}/`];
+  const typed = path.startsWith(folder) ? path.slice(folder.length) : path;
+  return [typed, ...Object.values(request.args ?? {})].every((part) => text.includes(part));
+}
+
 /** @param text the right side of a line of vault-secrets, or a template of any length */
 function parseSource(
   { entry, folder }: { readonly entry: Entry; readonly folder: string | undefined },
@@ -69,6 +78,7 @@ function parseSource(
               ...parseTemplate(text),
               noValue,
               roundsNumbers: entry.valuesLike !== undefined,
+              budgetShare: entry.budgetShare,
             },
           },
       folder,

@@ -8,6 +8,7 @@ import type {
   TokenState,
   VaultAccess,
 } from '../pod/context/pod-secrets.ts';
+import { ownFolderOf } from '../pod/secrets/plan/own-folder.ts';
 import { SecretReader } from '../pod/secrets/read/reader.ts';
 import { RefreshRequests } from '../pod/secrets/refresh/refresh-requests.ts';
 import { pause } from '../shared/base/clock.ts';
@@ -22,7 +23,7 @@ import { Schedule } from './schedule.ts';
 const LIST_CHECK_MS = 10_000;
 
 export class Writer implements PodSecrets {
-  readonly #deps: KeeperDeps;
+  readonly #deps: KeeperDeps & PodSecretsDeps;
   readonly #listFile: string;
   readonly #requests: RefreshRequests;
   /** By the ConfigMap that an entry names, which differs between entries only after a restore. */
@@ -39,7 +40,7 @@ export class Writer implements PodSecrets {
     listFile: string,
     api: Api = connectToApi(deps.environment, deps.readFile, deps.clock),
   ) {
-    this.#deps = { ...deps, api, isListReplaced: this.#isListReplaced.bind(this) };
+    this.#deps = { ...deps, api, isReplaced: this.#isListReplaced.bind(this) };
     this.#listFile = listFile;
     this.#requests = new RefreshRequests(deps);
     this.#useList(deps.readFile(listFile));
@@ -66,7 +67,7 @@ export class Writer implements PodSecrets {
     },
   });
 
-  /** Answers the readiness probe of the chart's own container. With `shared: true`, its path is `/livez/shared`. */
+  /** Answers the readiness probe of the chart's own container. A shared writer of 2.0.0 asks for `/livez/shared`, and gets this image if it is evicted. */
   readonly answerProbe = async (name: string): Promise<string | undefined> => {
     const keepers = [...this.#keepers.values()];
     if (name !== 'shared') return whyUnready(keepers);
@@ -85,13 +86,13 @@ export class Writer implements PodSecrets {
     for (;;) {
       const replaced = new AbortController();
       const signal = AbortSignal.any([stop, replaced.signal]);
-      const schedule = new Schedule(this.#deps, this.#keepers.size, signal);
+      const schedule = new Schedule(this.#deps, () => this.#keepers.size, signal);
       const loops = [...this.#keepers.values()].map((keeper) =>
         this.#keep(keeper, { access, token, schedule }),
       );
       const text = await Promise.race([this.#nextList(stop), ...loops]);
       replaced.abort();
-      // No refresh may outlast its list, or `isListReplaced` would answer for the new one.
+      // No refresh may outlast its list, or `isReplaced` would answer for the new one.
       await Promise.allSettled(loops);
       stop.throwIfAborted();
       this.#deps.log.info({}, 'the list of Secrets has changed');
@@ -138,10 +139,11 @@ export class Writer implements PodSecrets {
 
   #useList(text: string): void {
     const entries: readonly Entry[] = JSON.parse(text);
+    const folder = ownFolderOf(this.#deps.environment);
     const keepers = entries.map((listed): [string, EntryKeeper] => {
       const entry = inOwnNamespace(listed, this.#deps.environment['POD_NAMESPACE'], entries);
       const json = JSON.stringify(entry);
-      return [json, this.#keepers.get(json) ?? new EntryKeeper(this.#deps, entry)];
+      return [json, this.#keepers.get(json) ?? new EntryKeeper(this.#deps, entry, folder)];
     });
     [this.#listText, this.#keepers] = [text, new Map(keepers)];
     this.#listChecks.clear();

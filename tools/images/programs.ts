@@ -12,7 +12,7 @@ export const IMAGES: readonly ImageOfProgram[] = [
   {
     name: 'kubernetes-vault',
     target: 'controller',
-    bundles: ['kubernetes-vault', 'kubernetes-vault.page'],
+    bundles: ['kubernetes-vault', 'kubernetes-vault.page', 'kubernetes-vault-writer'],
   },
   { name: 'kubernetes-vault-init', target: 'init', bundles: ['kubernetes-vault-init'] },
   {

@@ -244,7 +244,7 @@ export function denialOf(request: Promise<unknown>): Promise<FinalVaultError | u
 export function refreshDelayMs({
   settings,
   random,
-}: Pick<RenewalDeps, 'settings' | 'random'>): number {
+}: Pick<RenewalDeps, 'random'> & { readonly settings: { readonly refreshMs: number } }): number {
   return settings.refreshMs * (0.8 + random() * 0.2);
 }
 

@@ -3,11 +3,10 @@ import { every, pause } from '../../shared/base/clock.ts';
 import {
   EXPIRY_PATH,
   type Expiry,
+  encodeExpiry,
   FROM_LEADER_HEADER,
   LEADER_WITHOUT_VAULT,
 } from '../../shared/wire/expiry.ts';
-import { encodeFailing, type ProblemsBySecret } from '../../shared/wire/failing-secrets.ts';
-import { encodeChanges, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
 import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import {
@@ -167,22 +166,6 @@ function readinessReplies({ clock, secrets }: ProbedPod) {
     const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
     return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
   };
-}
-
-/** A writer adds its lists only on request, because other callers read no more than a sidecar's short answer. */
-function encodeExpiry(
-  { secrets, ...expiry }: Expiry,
-  headers: IncomingMessage['headers'],
-  failing: () => ProblemsBySecret,
-): string {
-  const listsSecrets = secrets !== undefined && LIST_SECRETS_HEADER in headers;
-  return JSON.stringify({
-    ...expiry,
-    ...(listsSecrets && {
-      secrets: encodeChanges(secrets, headers[LIST_SECRETS_HEADER]),
-      failing: encodeFailing(failing()),
-    }),
-  });
 }
 
 /** The controller sends no User-Agent. */

@@ -17,8 +17,8 @@ export class TokenBucket {
     return level >= 1 ? now : now + (1 - level) / this.#perMs;
   }
 
-  take(now: number): void {
-    this.#level = this.#levelAt(now) - 1;
+  take(now: number, count = 1): void {
+    this.#level = this.#levelAt(now) - count;
     this.#at = now;
   }
 

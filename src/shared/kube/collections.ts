@@ -26,6 +26,7 @@ export async function listAll<T>(collection: Collection<T>, parameters: Query = 
 
 /**
  * Passes on the objects of all pages while they arrive, and keeps none.
+ * @returns the list's resource version
  * @throws KubeError; the signal's reason
  */
 export async function listEach<T>(
@@ -33,12 +34,13 @@ export async function listEach<T>(
   parameters: Query,
   onObject: (object: T) => void,
   signal: AbortSignal,
-): Promise<void> {
-  let next: string | undefined;
-  do {
+): Promise<string> {
+  for (let next: string | undefined; ;) {
     const query = { ...parameters, limit: '500', ...(next && { continue: next }) };
-    next = (await listPage(collection, query, onObject, signal)).continueToken;
-  } while (next !== undefined);
+    const { version, continueToken } = await listPage(collection, query, onObject, signal);
+    if (continueToken === undefined) return version;
+    next = continueToken;
+  }
 }
 
 /** Everything at a path such as `/api/v1/nodes`, for a command. Without `decode`, whole objects: `collectionAt<Pod>(…)`. */

@@ -1,7 +1,18 @@
 import { bounded } from '../base/bounded.ts';
 import { fieldsIn } from '../base/json.ts';
-import { type FailingSecrets, parseFailing, withSecrets } from './failing-secrets.ts';
-import { parseChanges, type SecretChanges } from './secret-changes.ts';
+import {
+  encodeFailing,
+  type FailingSecrets,
+  type ProblemsBySecret,
+  parseFailing,
+  withSecrets,
+} from './failing-secrets.ts';
+import {
+  encodeChanges,
+  LIST_SECRETS_HEADER,
+  parseChanges,
+  type SecretChanges,
+} from './secret-changes.ts';
 import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
 /** Where a native sidecar says what it has failed to renew. Anyone can ask, so the answer has only times and names. */
@@ -21,6 +32,22 @@ export interface Expiry {
   /** Only a writer has these two, and lists them only if it is asked to. */
   readonly secrets?: SecretChanges | undefined;
   readonly failing?: FailingSecrets | undefined;
+}
+
+/** A writer adds its lists only on request, because other callers read no more than a sidecar's short answer. */
+export function encodeExpiry(
+  { secrets, ...expiry }: Expiry,
+  headers: Readonly<Record<string, unknown>>,
+  failing: () => ProblemsBySecret,
+): string {
+  const listsSecrets = secrets !== undefined && LIST_SECRETS_HEADER in headers;
+  return JSON.stringify({
+    ...expiry,
+    ...(listsSecrets && {
+      secrets: encodeChanges(secrets, headers[LIST_SECRETS_HEADER]),
+      failing: encodeFailing(failing()),
+    }),
+  });
 }
 
 const TEN_YEARS_MS = 520 * 7 * 24 * 3_600_000;

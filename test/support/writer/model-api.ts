@@ -10,6 +10,7 @@ export interface StoredSecret {
   type: string;
   values: Texts;
   annotations: Texts;
+  labels?: Texts | undefined;
   ownerReferences?: object[] | undefined;
   /** By `data/KEY` or `annotations/KEY`, the field managers. */
   managers: Record<string, string[]>;
@@ -20,6 +21,7 @@ export interface Change {
   readonly type?: string;
   readonly values?: Readonly<Record<string, string | null>>;
   readonly annotations?: Readonly<Record<string, string | null>>;
+  readonly labels?: Texts;
   readonly ownerReferences?: object[] | null;
 }
 
@@ -79,7 +81,7 @@ export class ModelApi {
   #get(key: string): ApiAnswer {
     const secret = this.secrets.get(key);
     if (secret === undefined) return failure(404);
-    const { uid, version, type, values, annotations, ownerReferences, managers } = secret;
+    const { uid, version, type, values, annotations, labels, ownerReferences, managers } = secret;
     const owned = (manager: string, part: string) =>
       Object.fromEntries(
         Object.entries(managers)
@@ -95,7 +97,7 @@ export class ModelApi {
       },
     }));
     const resourceVersion = String(version);
-    const metadata = { uid, resourceVersion, annotations, ownerReferences, managedFields };
+    const metadata = { uid, resourceVersion, annotations, labels, ownerReferences, managedFields };
     const data = mapValues(values, btoa);
     return { status: 200, object: structuredClone({ metadata, type, data }) };
   }
@@ -137,6 +139,7 @@ export class ModelApi {
         next.managers[part + name] = after;
       }
     }
+    if (change.labels !== undefined) next.labels = change.labels;
     if (change.ownerReferences !== undefined)
       next.ownerReferences = change.ownerReferences ?? undefined;
     if (isDeepStrictEqual(next, old)) return;

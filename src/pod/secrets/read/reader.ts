@@ -57,6 +57,8 @@ export class SecretReader {
   onLoad: ((answer: SecretAnswer | undefined) => void) | undefined;
   /** Called with each answer before it is used. If it throws an InitError, the read fails. */
   onAnswer: ((answer: SecretAnswer, previous: SecretAnswer | undefined) => void) | undefined;
+  /** Called with Vault's own error before `load` throws its explanation. */
+  onRefusal: ((error: VaultError) => void) | undefined;
   /** Called when a read has shown that the token is valid. */
   onAccepted: (() => void) | undefined;
   readonly #deps: RetryDeps;
@@ -116,6 +118,7 @@ export class SecretReader {
         const delay = backoffDelay(RETRY_BACKOFF, failures, random());
         if (mustStop || clock.now() + delay >= giveUpAt) {
           this.#logError(request, error, reason);
+          this.onRefusal?.(error);
           throw this.explain(error, request);
         }
         if (isEngineError(error) && clock.now() >= reportAt) {

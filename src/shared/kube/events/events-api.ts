@@ -18,6 +18,8 @@ export interface PodNotice {
     readonly name: string;
     /** For an Event on another object instead, such as `Deployment` or `Secret`. */
     readonly kind?: string;
+    /** Needed only for a kind that is neither a workload nor in the core API. */
+    readonly apiVersion?: string;
   };
   readonly reason: EventReason;
   /** Notices with the same pod, reason and topic share one Event, which counts them. */
@@ -135,7 +137,7 @@ export async function writeEvent(
   { notice, at }: Occurrence,
   signal: AbortSignal,
 ): Promise<void> {
-  const { namespace, name, uid, kind } = notice.pod;
+  const { namespace, name, uid, kind, apiVersion } = notice.pod;
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`;
   const change: Sent<KubeEvent> = {
     message: notice.message,
@@ -156,7 +158,7 @@ export async function writeEvent(
   const value: Sent<KubeEvent> = {
     metadata: { namespace, name: event.name },
     involvedObject: {
-      apiVersion: (kind && kindOf({ kind }).apiVersion) || 'v1',
+      apiVersion: apiVersion ?? ((kind && kindOf({ kind }).apiVersion) || 'v1'),
       kind: kind ?? 'Pod',
       namespace,
       name,

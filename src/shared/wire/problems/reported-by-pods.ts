@@ -142,12 +142,12 @@ export const REPORTED_BY_PODS = {
     remedy: forNamespaceAdmin`${FIND_CAUSE}, and correct the secret or the chart's values`,
   })),
   'secret-not-owned': row(APP_WARNING, () => ({
-    message: 'it belongs to another tool or release, so it is not written',
+    message: 'it belongs to another tool or writer, so it is not written',
     remedy: forNamespaceAdmin`choose another name, or take it over with takeOver: if-equal (docs/how-to/real-secrets.md#take-over-an-existing-secret)`,
   })),
   'secret-not-equal': row(APP_WARNING, ({ keys }) => ({
     message: `its entry would change or remove ${keys || 'a key'}, so it is not taken over`,
-    remedy: forNamespaceAdmin`if the secret has just changed in Vault, let the tool that currently manages the Secret refresh it. Otherwise correct the entry, or accept the change with takeOver: true in the chart's values`,
+    remedy: forNamespaceAdmin`if the secret has just changed in Vault, let the tool that currently manages the Secret refresh it. Otherwise correct the entry, or accept the change with takeOver: true in the entry`,
   })),
   'secret-type-differs': row(APP_WARNING, () => ({
     message: 'its entry specifies a different type, so it is not taken over',
@@ -163,7 +163,7 @@ export const REPORTED_BY_PODS = {
   })),
   'secret-contested': row(APP_WARNING, ({ keys, editors }) => ({
     message: `${editors || 'another party'} keeps ${keys ? `changing ${keys}` : 'taking it over'}, and the writer keeps reverting the change`,
-    remedy: forNamespaceAdmin`follow docs/how-to/real-secrets.md#take-over-an-existing-secret to stop the other party without losing the Secret, or remove the entry from the chart's values`,
+    remedy: forNamespaceAdmin`follow docs/how-to/real-secrets.md#take-over-an-existing-secret to stop the other party without losing the Secret, or remove the entry`,
   })),
   'secret-has-owner': row(APP_WARNING, () => ({
     message:

@@ -45,7 +45,7 @@ const BY_CAUSE = {
     'correct the secret in Vault, or the template',
   ],
   leased: [
-    "the entry reads a secret with a lease, which would expire with the writer's pod",
+    "the entry reads a secret with a lease, which would expire with the writer's token",
     'give the app the annotation pod.boostport.com/vault-as-secret instead, and remove the entry',
   ],
   generated: [
@@ -83,6 +83,24 @@ const BY_CAUSE = {
   'not-ssh-key': [
     'the new value is not an SSH private key',
     "store the private key's whole file in Vault, with its line breaks",
+  ],
+  'reads-too-much': [
+    'the entry reads more than 4 MiB from Vault',
+    'store the values that it needs in smaller secrets',
+  ],
+  'not-for-all': [
+    'an entry under secrets in the access file can only read a stored secret',
+    forPlatform`store the value in a KV secret, or create a VaultSecret in each namespace`,
+  ],
+
+  // These refine `rejected` and `denied`, for the cluster's writer.
+  'no-login': [
+    "Vault refuses the writer's login",
+    forPlatform`run kubernetes-vault doctor to see which Vault role or policy is missing or was changed`,
+  ],
+  'denied-to-writer': [
+    "Vault denies the writer's own role access to a path that the entry reads",
+    forPlatform`run kubernetes-vault apply, which grants the paths under secrets in the access file, or add the path to the writer's policy`,
   ],
 
   // These refine `secret-not-written`.
@@ -142,14 +160,38 @@ const BY_REASON: Readonly<Partial<Record<ProblemReason, Wording>>> = {
   ],
 };
 
+/** A VaultSecret has no release, and reads with its namespace's role. The keys are causes or reasons. */
+const FOR_OBJECTS: Readonly<Partial<Record<EntryCause | ProblemReason, Wording>>> = {
+  denied: [
+    "Vault denies the namespace's role access to a path that the entry reads",
+    forPlatform`correct the path, or, if its owners agree that every pod in the namespace may read it, add a grant`,
+  ],
+  'helm-escape': [BY_CAUSE['helm-escape'][0], 'remove the escape'],
+  'namespace-terminating': [
+    BY_CAUSE['namespace-terminating'][0],
+    'create the namespace again once it is gone',
+  ],
+  'no-access': [
+    'the API server denies the writer access',
+    forPlatform`run kubernetes-vault apply, or upgrade the Helm release, to restore the writer's ClusterRole`,
+  ],
+};
+
 export const ENTRY_CAUSES = Object.keys(BY_CAUSE) as readonly EntryCause[];
 
 /** Returns undefined if the reason's usual message suits a writer too. */
 export function explainForWriter(
   reason: ProblemReason,
-  { cause, isAbsent }: { cause?: EntryCause | undefined; isAbsent?: true | undefined },
+  {
+    cause,
+    isAbsent,
+    isObject,
+  }: { cause?: EntryCause | undefined } & Partial<
+    Record<'isAbsent' | 'isObject', true | undefined>
+  >,
 ): Explanation | undefined {
-  const wording = cause ? BY_CAUSE[cause] : BY_REASON[reason];
+  const usual = cause ? BY_CAUSE[cause] : BY_REASON[reason];
+  const wording = (isObject && FOR_OBJECTS[cause ?? reason]) || usual;
   if (wording === undefined) return undefined;
   const [what, remedy] = wording;
   const effect = `so the Secret ${isAbsent ? 'has not been created' : 'is not updated'}`;
