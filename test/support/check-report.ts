@@ -1,7 +1,7 @@
 import { formatReport } from '../../src/cli/check/format.ts';
 import { type ReportOptions, report } from '../../src/cli/check/report.ts';
 import type { Rendering } from '../../src/cli/common/inputs/render.ts';
-import type { CheckedWorkload } from '../../src/cli/common/lint/workloads.ts';
+import type { CheckedWorkload } from '../../src/cli/common/lint/checked-workload.ts';
 import { parseManifest } from '../../src/cli/common/manifests/manifests.ts';
 import type { Source } from '../../src/cli/common/manifests/origins.ts';
 

@@ -29,3 +29,7 @@ export function writerWith(...entries: readonly Fields[]): Fields[] {
   }));
   return withTemplates({ '.kubernetes-secrets.json': JSON.stringify(list) });
 }
+
+export function vaultSecretWith(spec: Fields, name = 'settings') {
+  return { apiVersion: 'secret.boostport.com/v1', kind: 'VaultSecret', metadata: { name }, spec };
+}

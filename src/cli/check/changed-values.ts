@@ -12,8 +12,8 @@ import {
 import { hasSameContent, type Output } from '../../pod/secrets/write/outputs.ts';
 import { text } from '../../shared/base/json.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { type Finding, note } from '../common/lint/finding.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { annotationsOf } from '../common/model/workloads.ts';
 
 const MAY_CHANGE =

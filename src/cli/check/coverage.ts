@@ -1,5 +1,5 @@
 /** Says how much of what requests secrets was checked, so that a report without errors promises no more than that. */
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { fileOf, inputOf } from '../common/manifests/origins.ts';
 import { type Coverage, distinct, printable, type Unrendered } from './model.ts';
 import type { ExaminedInput } from './unrendered-files.ts';
@@ -43,8 +43,9 @@ export function coverageOf(
   return { full, partial: copies.size - full, unrendered: distinct(unrendered.map(printed)) };
 }
 
-function isCheckedInFull({ inputs, excuses, findings }: CheckedWorkload): boolean {
-  return inputs !== undefined && excuses.length === 0 && !findings.some((one) => one.isUnchecked);
+function isCheckedInFull({ inputs, entries, excuses, findings }: CheckedWorkload): boolean {
+  const isPlanned = inputs !== undefined || entries !== undefined;
+  return isPlanned && excuses.length === 0 && !findings.some((one) => one.isUnchecked);
 }
 
 function printed({ path, reason, files }: Unrendered): Unrendered {

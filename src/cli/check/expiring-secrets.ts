@@ -15,8 +15,8 @@ import { InitError } from '../../shared/wire/termination.ts';
 import { admit } from '../common/admission/admit.ts';
 import type { FixedUse } from '../common/admission/policy.ts';
 import { type CallerRenderer, NoEngineError } from '../common/caller/render.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { type Finding, mistake, note, unchecked } from '../common/lint/finding.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
 
 const NAME = 'expiring-variable';
 

@@ -7,7 +7,7 @@ import { HOW_TO_EXCLUDE } from '../common/inputs/all-inputs.ts';
 import { secretAt } from '../common/inputs/lookups.ts';
 import type { Rendering } from '../common/inputs/render.ts';
 import type { Skipped } from '../common/inputs/skipped.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { Target } from '../common/model/target.ts';
 import { adviceFor } from './advice.ts';

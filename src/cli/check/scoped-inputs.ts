@@ -1,6 +1,7 @@
 /** Gives each input its view of the others, and applies the rules to its workloads. */
 import type { Rendering } from '../common/inputs/render.ts';
-import { type CheckedWorkload, checkWorkloads } from '../common/lint/workloads.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
+import { checkWorkloads } from '../common/lint/workloads.ts';
 import { fileOf, inputOf, type Origin } from '../common/manifests/origins.ts';
 import { Catalog, Scope } from '../common/model/scope.ts';
 import type { Target } from '../common/model/target.ts';

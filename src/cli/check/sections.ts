@@ -2,12 +2,12 @@
 
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { excused } from '../common/lint/excuses.ts';
 import type { Finding } from '../common/lint/finding.ts';
 import { unusedValues } from '../common/lint/rules/annotations.ts';
 import { lossesInYaml } from '../common/lint/rules/yaml.ts';
 import { childOf, nodeOf } from '../common/lint/unrendered/nodes.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { fileOf, type Origin, originOf } from '../common/manifests/origins.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { distinct, locationOf, printable, type WorkloadResult } from './model.ts';

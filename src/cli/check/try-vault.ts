@@ -8,11 +8,12 @@ import type { Caller } from '../common/caller/login.ts';
 import { POOL_SIZE } from '../common/caller/pool.ts';
 import { type Rendering, readAhead } from '../common/caller/read-ahead.ts';
 import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from '../common/caller/render.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../common/lint/finding.ts';
 import { isInFolder, type OwnFolder } from '../common/lint/own-folder.ts';
 import { subPathsWithoutField } from '../common/lint/rules/lines.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
+import { isVaultSecret } from '../common/model/vault-secrets.ts';
 import { type PlannedEntry, providing } from '../common/model/writer-entries.ts';
 import { actualChanges } from './changed-values.ts';
 import { expiringSecrets } from './expiring-secrets.ts';
@@ -89,7 +90,7 @@ async function tryWorkload(
       origin: locate.output(template),
     })),
     ...outputs.flatMap((output) => {
-      const finding = findingFor(output, renderer);
+      const finding = findingFor(output, renderer, isVaultSecret(checked.original));
       const line =
         output.error?.cause instanceof TemplateError ? output.error.cause.line : undefined;
       return finding ? { ...finding, origin: locate.output(output.name, line) } : [];
@@ -157,7 +158,12 @@ async function tryEntry(
   });
 }
 
-function findingFor(output: Output, renderer: CallerRenderer): Finding | undefined {
+/** @param isObject true for a VaultSecret, to whose variables no installation adds any */
+function findingFor(
+  output: Output,
+  renderer: CallerRenderer,
+  isObject = false,
+): Finding | undefined {
   const { name, error } = output;
   if (error instanceof NotTriedError) {
     const message = `${name} was not tried, because ${error.message}`;
@@ -165,9 +171,11 @@ function findingFor(output: Output, renderer: CallerRenderer): Finding | undefin
   }
   const problem = renderer.problemOf(output);
   if (problem === undefined) return undefined;
-  return error?.cause instanceof TemplateError && error.cause.lacksVariable
-    ? notTried(`${problem}. If your installation sets it, add --env NAME=VALUE`)
-    : mistake('vault', problem);
+  const lacksVariable = error?.cause instanceof TemplateError && error.cause.lacksVariable;
+  if (!lacksVariable) return mistake('vault', problem);
+  return isObject
+    ? mistake('vault', `${problem}, and a VaultSecret has only POD_NAMESPACE and VAULT_ADDR`)
+    : notTried(`${problem}. If your installation sets it, add --env NAME=VALUE`);
 }
 
 async function readOnlyKv(

@@ -1,10 +1,10 @@
 /** Finds the objects that request secrets outside a pod, as a HelmRelease does in its values, and checks their syntax. */
 import { text } from '../../shared/base/json.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import type { Finding } from '../common/lint/finding.ts';
 import { annotationsWithoutPod } from '../common/lint/rules/annotations.ts';
 import { nodeOf, nodesUnder } from '../common/lint/unrendered/nodes.ts';
 import { checkSyntax } from '../common/lint/unrendered/syntax.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { type Origin, originOf } from '../common/manifests/origins.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { APP_KINDS, podPathOf } from '../common/model/kinds.ts';

@@ -3,7 +3,7 @@
 import { parseReferences } from '../../pod/secrets/plan/references.ts';
 import type { Volume, VolumeMount } from '../../shared/wire/kubernetes.ts';
 import { admit } from '../common/admission/admit.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { configMapsIn } from '../common/model/pod-model.ts';

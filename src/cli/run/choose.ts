@@ -1,7 +1,8 @@
 /** Picks the container whose variables and files the command gets. */
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allContainers } from '../../shared/kube/containers.ts';
-import { type CheckedWorkload, checkWorkloads } from '../common/lint/workloads.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
+import { checkWorkloads } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { ourContainer } from '../common/model/our-container.ts';
@@ -10,7 +11,12 @@ import { namesSecretFromVault } from '../common/model/workloads.ts';
 import { isTestHook } from '../common/references/mentions.ts';
 import { type App, appsOf } from './app.ts';
 import { refuseCopies, sourceOf } from './copies.ts';
-import { realSecretsIn, usesRealSecret } from './real-secrets.ts';
+import {
+  accessFileWriter,
+  type RealSecrets,
+  realSecretsIn,
+  usesRealSecret,
+} from './real-secrets.ts';
 import { flagFor, type Invocation } from './refusal.ts';
 import { isCiphertext } from './unusable.ts';
 
@@ -36,12 +42,18 @@ export function chooseApp(
     (a, b) => all.indexOf(a.original) - all.indexOf(b.original),
   );
   const writers = lastOfEach(workloads.filter(({ entries }) => entries));
-  const checked = chooseWorkload(workloads, writers, options.workload);
+  const byNamespace = new Map<string, RealSecrets>();
+  const secretsOf = ({ workload: { namespace } }: CheckedWorkload) =>
+    byNamespace.getOrInsertComputed(namespace, () =>
+      realSecretsIn(namespace, [...writers, accessFileWriter(options, namespace)]),
+    );
+  const getsSecrets = (one: CheckedWorkload) => isServed(one, secretsOf(one));
+  const checked = chooseWorkload(workloads, getsSecrets, options.workload);
   const source = sanitize(sourceOf(checked.original), [], Infinity);
-  const isUsable = (one: CheckedWorkload) => !!one.entries || isServed(one, writers);
+  const isUsable = (one: CheckedWorkload) => !!one.entries || getsSecrets(one);
   refuseCopies(checked, { all, workloads, namespace: options.namespace, isUsable }, invocation);
   try {
-    return { ...chooseContainer(checked, all, writers, options), source };
+    return { ...chooseContainer(checked, all, secretsOf(checked), options), source };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     throw new InputError(`${error.message}\nThe workload is from ${source}.`);
@@ -51,7 +63,7 @@ export function chooseApp(
 function chooseContainer(
   checked: CheckedWorkload,
   all: readonly ManifestObject[],
-  writers: readonly CheckedWorkload[],
+  realSecrets: RealSecrets,
   options: Choice & Target,
 ): App {
   const { namespace, pod } = checked.workload;
@@ -60,7 +72,6 @@ function chooseContainer(
       (metadata?.namespace ?? options.namespace) === namespace ||
       isCiphertext(String(metadata?.name)),
   );
-  const realSecrets = realSecretsIn(namespace, writers);
   const readsVault = ({ container, fileMounts, references }: App) =>
     fileMounts.length > 0 ||
     [...(references?.env ?? []), ...(references?.readers ?? [])].some(
@@ -80,10 +91,9 @@ function chooseContainer(
 
 function chooseWorkload(
   workloads: readonly CheckedWorkload[],
-  writers: readonly CheckedWorkload[],
+  getsSecrets: (one: CheckedWorkload) => boolean,
   wanted: string | undefined,
 ): CheckedWorkload {
-  const getsSecrets = (one: CheckedWorkload) => isServed(one, writers);
   return chooseOne('workload', wanted, {
     candidates: lastOfEach(
       workloads.filter(
@@ -99,10 +109,9 @@ function chooseWorkload(
       wanted === undefined
         ? [getsSecrets, (one) => !isTestHook(one.workload.object)]
         : [isInjected],
-    ifNone:
-      writers.length > 0
-        ? "no workload uses a Secret that the writer creates in its namespace: add the app's manifest, or specify its namespace with -n"
-        : "no workload asks for secrets: kubernetes-vault check says why. If the app uses a real Secret, add its writer's manifests to the input",
+    ifNone: workloads.some(({ entries }) => entries)
+      ? "no workload uses a Secret that a VaultSecret or writer creates in its namespace: add the app's manifest, or specify its namespace with -n"
+      : "no workload asks for secrets: kubernetes-vault check says why. If the app uses a real Secret, add its VaultSecret, or its writer's manifests, to the input",
   });
 }
 
@@ -110,10 +119,9 @@ function isInjected({ isListed, files, workload }: CheckedWorkload): boolean {
   return isListed || files.length > 0 || namesSecretFromVault(workload.pod);
 }
 
-function isServed(checked: CheckedWorkload, writers: readonly CheckedWorkload[]): boolean {
+function isServed(checked: CheckedWorkload, known: RealSecrets): boolean {
   if (isInjected(checked)) return true;
-  const { namespace, pod } = checked.workload;
-  const known = realSecretsIn(namespace, writers);
+  const { pod } = checked.workload;
   return allContainers(pod.spec).some((one) => usesRealSecret(one, pod.spec?.volumes ?? [], known));
 }
 

@@ -7,7 +7,7 @@ import { allContainers } from '../../shared/kube/containers.ts';
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { withoutPasswords } from '../common/inputs/passwords.ts';
 import { isWithin } from '../common/inputs/paths.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import { fileOf, inputOf, originOf } from '../common/manifests/origins.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';

@@ -31,7 +31,7 @@ export class ObjectData {
 
   /** Says why `contentsOf` has found nothing. */
   lacks(kind: string, which: string): string {
-    const writer = kind === 'Secret' ? ' or its writer' : '';
+    const writer = kind === 'Secret' ? ' or a VaultSecret or writer for it' : '';
     return `the input does not contain the ${kind} ${which}${writer}${this.#hasHiddenName ? ', unless SOPS has encrypted its name' : ''}`;
   }
 

@@ -1,9 +1,12 @@
-/** Finds the real Secrets that the writers in the input would create, and where a container uses them. */
+/** Finds the real Secrets that the input's VaultSecrets and writers and the access file would create, and where a container uses them. */
 import type { Environment } from '../../shared/base/user-text.ts';
 import type { Container, Volume } from '../../shared/wire/kubernetes.ts';
 import { unusable } from '../../writer/entry-error.ts';
-import type { CheckedWorkload } from '../common/lint/workloads.ts';
-import type { PlannedEntry } from '../common/model/writer-entries.ts';
+import { entryOfAccessFile } from '../../writer/entry-spec.ts';
+import { UNKNOWN } from '../common/admission/admit.ts';
+import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
+import type { Target } from '../common/model/target.ts';
+import { type PlannedEntry, planEntry } from '../common/model/writer-entries.ts';
 
 export interface RealSecret extends PlannedEntry {
   /** The variables of its writer, which templates see. */
@@ -13,13 +16,26 @@ export interface RealSecret extends PlannedEntry {
 /** Those of one namespace, by name. */
 export type RealSecrets = ReadonlyMap<string | undefined, RealSecret>;
 
-export function realSecretsIn(namespace: string, writers: readonly CheckedWorkload[]): RealSecrets {
+type Writer = Pick<CheckedWorkload, 'entries' | 'environment'>;
+
+/** The access file's `secrets` for a namespace. */
+export function accessFileWriter({ permissions }: Target, namespace: string): Writer {
+  const entries = permissions
+    ?.secretsIn(namespace)
+    .map(([key, spec]) => planEntry(entryOfAccessFile(key, spec, [namespace]), undefined));
+  return { entries, environment: { POD_NAMESPACE: UNKNOWN, VAULT_ADDR: UNKNOWN } };
+}
+
+export function realSecretsIn(namespace: string, writers: readonly Writer[]): RealSecrets {
   const secrets = new Map<string, RealSecret>();
   for (const { entries = [], environment } of writers) {
     for (const planned of entries.filter(({ entry }) => entry.namespaces.includes(namespace))) {
       const { name } = planned.entry;
       const sources = secrets.has(name)
-        ? unusable('invalid-source', 'several writers list it: keep only one in the input')
+        ? unusable(
+            'invalid-source',
+            'several VaultSecrets or entries describe it: keep only one in the input',
+          )
         : planned.sources;
       secrets.set(name, { ...planned, sources, environment });
     }

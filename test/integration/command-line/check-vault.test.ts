@@ -7,7 +7,7 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { webWith, writerWith } from '../../support/check.ts';
+import { vaultSecretWith, webWith, writerWith } from '../../support/check.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
 import { shared } from '../../support/installation/shared.ts';
@@ -163,6 +163,19 @@ test("--show prints a field of from and a constant, by the entry's key or the Se
   const writer = writerWith({ key: 'shop.db', from: ['./db'], constants: { next: 'fixed' } });
   assert.match(await check(writer, '--show=db/password'), /^0 hunter2\|/);
   assert.match(await check(writer, '--show=shop.db/next'), /^0 fixed\|/);
+});
+
+test("a VaultSecret is tried like a writer's entry, and sees only its own variables", async () => {
+  const keys = { a: './db#password', b: '{{ env "POD_NAMESPACE" }}{{ env "POD_NAME" }}' };
+  const shown = await check([vaultSecretWith({ keys })], '--show=settings/a --show=settings/b');
+  assert.match(shown, /^0 hunter2\nshop\n\|VaultSecret shop\/settings: no errors found/);
+  const broken = vaultSecretWith({ keys: { a: './db#pasword', b: '{{ mustEnv "STAGE" }}' } });
+  const printed = await check([broken]);
+  assert.match(
+    printed,
+    /^1 .*:9: settings\/a: .*pasword.*\[vault\]\n.*:10: .*only POD_NAMESPACE.*\[vault\]/s,
+  );
+  assert.doesNotMatch(printed, /hunter|--env/);
 });
 
 const elsewhere = webWith({ secrets: 'a = database/creds/web#password' });

@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { webWith, writerWith } from '../../support/check.ts';
+import { vaultSecretWith, webWith, writerWith } from '../../support/check.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
 import { shared } from '../../support/installation/shared.ts';
@@ -296,7 +296,7 @@ test('the variables that prevent the start become one command, which works in a 
   assert.match(again.stderr, /URL refers to IP, which is skipped/);
 });
 
-/** A manifest with a shared writer, and an app that has no annotation. */
+/** A manifest with a writer in another namespace, and an app that has no annotation. */
 function withWriter(secrets: object, container: Record<string, unknown>, volumes: object[]) {
   const entries = Object.entries(secrets).map(([key, entry]) => ({ key, name: key, ...entry }));
   const writer = writerWith(...entries);
@@ -547,6 +547,13 @@ test('a lease that has ended with the token is not said to live on', async () =>
 test('without -n, a failure says which namespace was assumed', async () => {
   const { stderr } = await run(block('yaml'), 'true', { input: 'web.yaml' });
   assert.match(stderr, /Your namespace is default. For another one, add -n/);
+});
+
+test("the command gets the keys of a VaultSecret's Secret", async () => {
+  const app = webWith({}, { envFrom: [{ secretRef: { name: 'settings' } }] });
+  const object = vaultSecretWith({ keys: { A: './db#password' }, constants: { B: 'fixed' } });
+  const { stdout, stderr } = await run([object, app], 'echo $A $B');
+  assert.equal(stdout, 'hunter2 fixed\n', stderr);
 });
 
 test("it reads a chart together with a writer's manifests", async () => {

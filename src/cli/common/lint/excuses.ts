@@ -1,12 +1,14 @@
 /** Says why an app may work in spite of a finding. The report applies this to all findings, including those from Vault. */
 import { functions } from '../../../pod/secrets/template/functions.ts';
-import { text } from '../../../shared/base/json.ts';
+import { fields, text } from '../../../shared/base/json.ts';
 import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { ANNOTATION_PREFIX } from '../../../shared/wire/annotations.ts';
 import { LIST_KEY } from '../../../writer/list.ts';
+import type { ManifestObject } from '../manifests/shapes.ts';
 import { annotationsOf } from '../model/workloads.ts';
 import { isTestHook } from '../references/mentions.ts';
+import { placesIn } from '../references/places.ts';
 import { type Finding, unchecked, warning } from './finding.ts';
 import { PATH_IN_TEMPLATE } from './rules/lines.ts';
 import { configMapOf, type LocatedPod, linesOf, settingsOf, templatesOf } from './rules/rule.ts';
@@ -52,6 +54,8 @@ const INDEPENDENT = [
   'shadowed-variable',
   'mounted-template',
   'expiring-variable',
+  'missing-writer',
+  'size-limit',
 ];
 /** A placeholder in a setting says nothing about the lines. */
 const ABOUT_SETTINGS = ['invalid-annotation', 'ignored-annotation', 'not-checked'];
@@ -86,6 +90,22 @@ export function excusesFor(pod: LocatedPod, environment: Environment): Excuse[] 
   const unknown = variables?.find((name) => !(name in environment));
   if (unknown) add(`your installation may set ${unknown}: if so, add --env ${unknown}=VALUE`);
   return excuses;
+}
+
+/** The constants and the text around a template's actions are the app's own. */
+export function excusesForEntry({ metadata, spec }: ManifestObject): Excuse[] {
+  const { constants: _, labels: _labels, annotations: _annotations, ...checked } = fields(spec);
+  const placeholder = placesIn([metadata?.name, checked])
+    .map(({ value }) => value)
+    .flatMap((one) =>
+      one.includes('{{')
+        ? [...one.split('\n').map(bareNameIn), placeholderIn(actionsIn(one))]
+        : placeholderIn(one),
+    )
+    .find(Boolean);
+  if (!placeholder) return [];
+  const reason = `another tool may still fill in the placeholder ${placeholder}`;
+  return [{ name: 'placeholder', reason, covers: (name) => !INDEPENDENT.includes(name) }];
 }
 
 /** The annotations' keys, a writer's entries and the references to virtual Secrets. */

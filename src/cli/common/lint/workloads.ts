@@ -1,24 +1,18 @@
 /** Plans each workload's secrets as its pod would, and applies the rules to it. */
 
-import type { Environment } from '../../../shared/base/user-text.ts';
 import { annotationsAskingFor } from '../../../shared/wire/annotations.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { type Admission, admit } from '../admission/admit.ts';
+import { admit } from '../admission/admit.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { Scope } from '../model/scope.ts';
 import { DEFAULT_LAYOUT, type Target } from '../model/target.ts';
-import {
-  annotationsOf,
-  namesRole,
-  namesSecretFromVault,
-  type Workload,
-  workloadsIn,
-} from '../model/workloads.ts';
-import { type Excuse, excusesFor } from './excuses.ts';
-import { type Finding, warning } from './finding.ts';
+import { isVaultSecret } from '../model/vault-secrets.ts';
+import { annotationsOf, namesRole, namesSecretFromVault, workloadsIn } from '../model/workloads.ts';
+import type { CheckedWorkload } from './checked-workload.ts';
+import { excusesFor } from './excuses.ts';
+import { warning } from './finding.ts';
 import { Locator } from './locator.ts';
-import type { OwnFolder } from './own-folder.ts';
 import { checkPlan } from './plan.ts';
 import { neededGrant, neededRole, unservedNamespace } from './rules/access.ts';
 import {
@@ -51,31 +45,11 @@ import {
   trailingComments,
   wildcards,
 } from './rules/lines.ts';
-import { isServed, type Plan, type Rule, type WrittenPod } from './rules/rule.ts';
-import { entriesOfSharedWriter } from './rules/shared-writer.ts';
+import { missingKeys, sharedWriter } from './rules/real-secrets.ts';
+import { isServed, type Rule, type WrittenPod } from './rules/rule.ts';
 import { outageByWrongValue } from './rules/wrong-value.ts';
 import { templateConfigMap } from './template-configmap.ts';
-
-export interface CheckedWorkload
-  extends OwnFolder,
-    Pick<WrittenPod, 'original' | 'locate'>,
-    Pick<Plan, 'files' | 'entries'> {
-  readonly workload: Workload;
-  readonly title: string;
-  /**
-   * Undefined if the pod is invalid, or the policies can't be evaluated. A finding then says why. The evaluated
-   * policies aren't kept, because they take about 100 kB for each workload.
-   */
-  readonly inputs?: Admission['inputs'];
-  /** The variables of our container. */
-  readonly environment: Environment;
-  /** As they were found. The report applies the excuses and `--accept`. */
-  readonly findings: readonly Finding[];
-  readonly excuses: readonly Excuse[];
-  /** Whether the report names the workload even without findings. The verdicts already cover a pod with only references. */
-  readonly isListed: boolean;
-  readonly isServed: boolean;
-}
+import { checkVaultSecret } from './vault-secret.ts';
 
 /** In the order of the report, which has a cause before its effects. */
 const RULES: readonly Rule[] = [
@@ -101,10 +75,11 @@ const RULES: readonly Rule[] = [
   lateConfigMap,
   unservedNamespace,
   blockedConnections,
-  entriesOfSharedWriter,
+  sharedWriter,
   neededGrant,
   neededRole,
   misspeltSecrets,
+  missingKeys,
   policyRemarks,
   outageByWrongValue,
 ];
@@ -121,8 +96,9 @@ export function checkWorkloads(
     copy: JSON.parse(json) as ManifestObject,
   }));
   const together = new Set(given);
-  return copies.flatMap(({ original, copy }) =>
-    workloadsIn(copy, () => target.namespace).map((workload) => {
+  return copies.flatMap(({ original, copy }) => {
+    if (isVaultSecret(original)) return checkVaultSecret(original, target, scope);
+    return workloadsIn(copy, () => target.namespace).map((workload) => {
       const { title, namespace, pod } = workload;
       const layout = target.folder ?? DEFAULT_LAYOUT;
       const group = namesRole(pod) ? undefined : target.permissions?.homeOf(namespace).group;
@@ -161,8 +137,8 @@ export function checkWorkloads(
         ...result,
         findings,
       };
-    }),
-  );
+    });
+  });
 }
 
 function applyRules(

@@ -10,12 +10,17 @@ import {
   reachOf,
 } from '../../../shared/wire/access.ts';
 import { covers, includesGrant } from '../../../shared/wire/grant.ts';
+import { type ClusterSecret, writesTo } from '../../../shared/wire/vault-secret.ts';
 import { databasePaths, ownFolderPaths } from '../access/grant-policies.ts';
 import type { SetupOptions } from '../access/options/options.ts';
 import { accessIn } from '../access/plan.ts';
 import { indexByPath } from '../access/policy-matching.ts';
 
-export interface KnownAccess extends Access, Pick<SetupOptions, 'namespaces' | 'databaseRoles'> {
+export interface KnownAccess
+  extends Access,
+    Pick<SetupOptions, 'namespaces' | 'databaseRoles' | 'realSecrets' | 'secrets'> {
+  /** The controllers' namespace. */
+  readonly namespace?: string;
   /** Where all this was read. */
   readonly source: 'access-file' | 'vault';
 }
@@ -42,6 +47,19 @@ export class Permissions {
 
   get source(): KnownAccess['source'] {
     return this.#access.source;
+  }
+
+  /** Whether the cluster's writer is installed. Undefined without the access file. */
+  get hasWriter(): boolean | undefined {
+    return this.source === 'access-file' ? this.#access.realSecrets === true : undefined;
+  }
+
+  /** The access file's `secrets` that are written to a namespace, by their keys. */
+  secretsIn(namespace: string): [key: string, secret: ClusterSecret][] {
+    const isServed = namespace !== this.#access.namespace && this.serves(namespace);
+    return Object.entries(this.#access.secrets ?? {}).filter(([, one]) =>
+      writesTo(one, namespace, isServed),
+    );
   }
 
   homeOf(namespace: string): Pick<PodAccess, 'folder' | 'group'> {

@@ -1,4 +1,5 @@
 /** The entries of a writer's list, each of which becomes a real Secret in one or more namespaces. */
+import { fields } from '../../../shared/base/json.ts';
 import type { InitError } from '../../../shared/wire/termination.ts';
 import type { Entry } from '../../../writer/list.ts';
 import { inOwnNamespace } from '../../../writer/restored-entry.ts';
@@ -6,7 +7,7 @@ import { parseSources, type Source } from '../../../writer/sources.ts';
 
 export interface PlannedEntry {
   readonly entry: Entry;
-  /** Its key in the chart's values. Unlike the Secret's name, this is unique in the list. */
+  /** Its key in `secrets`, or its VaultSecret's name. Unlike the Secret's name, this is unique in the list. */
   readonly id: string;
   /** Each one's file is named `ID/KEY`, or `ID/from`. */
   readonly sources: readonly Source[] | InitError;
@@ -19,20 +20,27 @@ export interface PlannedEntry {
 export function planEntries(list: string, folder: string, namespace: string): PlannedEntry[] {
   const defaults = { namespaces: [], annotations: {}, constants: {} };
   const entries = (JSON.parse(list) as Entry[]).map((one): Entry => ({ ...defaults, ...one }));
-  return entries.map((entry) => {
-    const id = entry.key ?? entry.name;
-    const parsed = parseSources(entry, folder);
-    const sources =
-      parsed instanceof Error
-        ? parsed
-        : parsed.map((one) => ({ ...one, file: { ...one.file, path: `${id}/${one.file.path}` } }));
-    return { entry: inOwnNamespace(entry, namespace, entries), id, sources };
-  });
+  return entries.map((entry) => planEntry(inOwnNamespace(entry, namespace, entries), folder));
+}
+
+/** @param folder what `./` means */
+export function planEntry(entry: Entry, folder: string | undefined): PlannedEntry {
+  const id = entry.key ?? entry.name;
+  const parsed = parseSources(entry, folder);
+  const sources =
+    parsed instanceof Error
+      ? parsed
+      : parsed.map((one) => ({ ...one, file: { ...one.file, path: `${id}/${one.file.path}` } }));
+  return { entry, id, sources };
 }
 
 /** The keys that are known without reading the sources in `from`. */
-export function listedKeys({ keys, binaryKeys, constants }: Entry): string[] {
-  return Object.keys({ ...keys, ...binaryKeys, ...constants });
+export function listedKeys({
+  keys,
+  binaryKeys,
+  constants,
+}: Partial<Record<'keys' | 'binaryKeys' | 'constants', unknown>>): string[] {
+  return Object.keys({ ...fields(keys), ...fields(binaryKeys), ...fields(constants) });
 }
 
 /** Selects the sources that determine these keys. A listed key overrides a field of `from`. */

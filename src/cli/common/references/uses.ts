@@ -15,6 +15,7 @@ import { type Origin, originOf } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { type Index, Scope } from '../model/scope.ts';
 import { isLeftAlone, type Target } from '../model/target.ts';
+import { isVaultSecret } from '../model/vault-secrets.ts';
 import { annotationsOf, workloadsIn } from '../model/workloads.ts';
 import { exceededLimit } from './limits.ts';
 import { isTestHook, mentionsAt } from './mentions.ts';
@@ -84,6 +85,8 @@ export function findUses(
     return namesIn(value);
   };
   return objects.flatMap((object) => {
+    // It reads no Secret, and has a finding of its own if it names a virtual one.
+    if (isVaultSecret(object)) return [];
     const { kind, metadata } = object;
     const namespace = text(metadata?.namespace) ?? target.namespace;
     const user = sanitize(`${text(kind)} ${text(metadata?.name ?? metadata?.generateName)}`);

@@ -9,10 +9,9 @@ import {
   NEEDS_REAL_SECRET,
   REACHES_NO_POD,
 } from '../../../../src/cli/check/verdicts.ts';
-import { A_REAL_SECRET } from '../../../../src/shared/wire/from-vault.ts';
 import { blocksIn } from '../../../support/docs/markdown.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
-import { literally, quoting } from '../../../support/quoting.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { findBinary } from '../../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
@@ -84,7 +83,7 @@ test("the chart is served, also with a lookup of its own objects, whatever the u
   assert.equal(printed, '0 from-vault.db: served (chart ./postgresql)\n  StatefulSet db');
 });
 
-test('a lookup that fails the upgrade is reported, with the values for a real Secret', () => {
+test('a lookup that fails the upgrade is reported, with a VaultSecret', () => {
   const printed = check(
     `{{ if .Release.IsUpgrade }}{{ required "no password" (${LOOKUP}).data }}{{ end }}`,
   );
@@ -111,19 +110,8 @@ test('a lookup that fails the upgrade is reported, with the values for a real Se
       / from-vault\.db\.$/,
     ),
   );
-  const giveNames = quoting(
-    'src/cli/check/advice.ts',
-    'Give your chart each name below instead, and add',
-    /\n/,
-    'this to the values of the chart vault-secrets, in ',
-    'the namespace',
-    / shop:$/,
-  );
-  assert.match(
-    advice,
-    new RegExp(`^${literally(`Use ${A_REAL_SECRET}. `).source}${giveNames.source}`),
-  );
-  assert.deepEqual(values, ['secrets:\n  db:\n    from: secret/apps/shop/db']);
+  assert.match(advice, /^Use a real Secret /);
+  assert.match(values.join('\n'), /\nkind: VaultSecret\n.* name: db\n.* from: \.\/db$/s);
 });
 
 for (const [what, template, expected, ...flags] of [

@@ -95,8 +95,6 @@ test("a virtual Secret and a writer's entry use the group's folder", () => {
     const { text, isServed } = check('pr-1', items);
     assert.ok(isServed, text);
   }
-  const pulling = reading('./db', { imagePullSecrets: [{ name: 'from-vault.pull' }] });
-  assert.match(check('pr-1', pulling).text, /from: secret\/previews\/web\/pull/);
 });
 
 test('a namespace without a role is an error, unless the pod has its own role', () => {

@@ -217,21 +217,21 @@ test('the check agrees with the admission policy', async () => {
   }
 });
 
-test('the entry has the type, and reaches kube-system from another namespace', () => {
+test('the entry has the type, and reaches kube-system through the access file', () => {
   const entry = (one: Fields, namespace = 'shop') =>
-    parse(check([one], { namespace }).text.split('\n\n').at(-1) ?? '').secrets.db;
-  assert.deepEqual(entry(ingress), { from: 'secret/apps/shop/db', type: 'kubernetes.io/tls' });
-  assert.equal(entry(pulling).type, 'kubernetes.io/dockerconfigjson');
-  assert.deepEqual(entry(app(variable()), 'kube-system'), {
-    from: 'secret/apps/platform/db',
+    parse(check([one], { namespace }).text.split('\n\n').at(-1) ?? '');
+  assert.deepEqual(entry(ingress).spec, { from: './db', type: 'kubernetes.io/tls' });
+  assert.equal(entry(pulling).spec.type, 'kubernetes.io/dockerconfigjson');
+  assert.deepEqual(entry(app(variable()), 'kube-system').secrets.db, {
+    from: 'secret/shared/db',
     namespaces: ['kube-system'],
   });
 });
 
-test('the entry quotes a name that Helm would read as a boolean', () => {
+test('the entry quotes a name that kubectl would read as a boolean', () => {
   assert.match(
     check([object('Ingress', { tls: [{ secretName: 'from-vault.no' }] })]).text,
-    /"no":/,
+    /name: "no"/,
   );
 });
 
@@ -366,14 +366,14 @@ test('--accept lets only the named alarm pass, and says when it is needless', ()
 test("the advised name is not that of one of the chart's Secrets", () => {
   const own = { kind: 'Secret', metadata: { name: 'db' } };
   const { text } = check([pulling, own, app(variable('db-vault'))]);
-  assert.match(text, /db-vault-vault:\n +from: secret\/apps\/shop\/db\n/);
+  assert.match(text, /name: db-vault-vault\n.*\nspec:\n +from: \.\/db\n/);
 });
 
 test("pods in the controllers' namespace are not served", () => {
   for (const command of [{ namespace: 'kubernetes-vault' }, { controllerNamespace: 'shop' }]) {
     assert.match(
       check([app(variable())], command).text,
-      /pods in .* are not served.*such as platform/s,
+      /pods in .* are not served.*add this to access.yaml/s,
     );
   }
 });

@@ -58,7 +58,7 @@ test("a ConfigMap's templates and a writer's entries are checked", () => {
   assert.match(check(writerWith({ from: ['../db'] })), /^1 .*the entry db, from: /s);
 });
 
-test("a shared writer's entry is named by its key, and its paths are counted", () => {
+test("a writer's entry is named by its key, and its paths are counted", () => {
   const entries = Array.from({ length: 1_500 }, (_, n) => ({
     key: `team-${n}.db`,
     from: [`kv/team-${n}`],

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { listApps } from '../../../../src/cli/common/model/workloads.ts';
 import type { KubeClient } from '../../../../src/shared/kube/api/kube-client.ts';
+import { vaultSecretWith } from '../../../support/check.ts';
 import { inject, injected, policyWith } from '../../../support/inject/inject.ts';
 import { APP, SERVED, workload } from '../../../support/inject/pods.ts';
 
@@ -46,6 +47,7 @@ test('objects without a pod pass without a warning, whatever their kind', async 
     custom('Job', { tasks: [] }),
     custom('Pod', { containers: 'many' }),
     custom('Rule', { pattern: { spec: { containers: [{ ports: '*' }] } } }),
+    vaultSecretWith({ from: './db', keys: { a: '{{ secret "./a" }}' }, annotations: { a: 'b' } }),
     { apiVersion: 'apps/v1', kind: 'Deployment', spec: { replicas: 2 } },
     { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { annotations } },
   ]) {

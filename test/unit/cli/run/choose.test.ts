@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withAccessFile } from '../../../../src/cli/common/inputs/access-file.ts';
 import { type Choice, chooseApp } from '../../../../src/cli/run/choose.ts';
 import { variablesOf } from '../../../../src/cli/run/variables.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
-import { webWith, writerWith } from '../../../support/check.ts';
+import { pathsIn } from '../../../../src/writer/sources.ts';
+import { vaultSecretWith, webWith, writerWith } from '../../../support/check.ts';
 
 const choose = (objects: Fields[], choice: Choice = {}) =>
   chooseApp(objects, { namespace: 'shop', ...choice });
@@ -70,7 +72,7 @@ test("a writer's Secret counts only in its namespaces, and the writer is never c
   const app = webWith({}, importing);
   assert.equal(choose([app, ...writer('writer')]).title, 'Deployment shop/web');
   assert.throws(() => choose([app, ...writer('writer', ['bank'])]), /no workload uses a Secret/);
-  assert.throws(() => choose([app]), /add its writer/);
+  assert.throws(() => choose([app]), /add its VaultSecret/);
   const { realSecrets } = choose([app, ...writer('one'), ...writer('two')]);
   assert.ok(realSecrets.get('db')?.sources instanceof Error);
 });
@@ -81,4 +83,26 @@ test("a Secret in the input, and a container that reads Vault, come before a wri
   const secret = { kind: 'Secret', metadata: { name: 'db' }, stringData: { B: 'b' } };
   const chosen = choose([app, secret, ...writer('writer')]);
   assert.deepEqual([chosen.container.name, variablesOf(chosen, [])[0]?.kind], ['web', 'copied']);
+});
+
+test("a real Secret comes from a VaultSecret in the app's namespace, or from the access file", () => {
+  const app = webWith({}, { envFrom: [{ secretRef: { name: 'settings' } }] });
+  const pathsOf = ({ realSecrets }: ReturnType<typeof choose>) => {
+    const sources = realSecrets.get('settings')?.sources ?? [];
+    return sources instanceof Error ? sources.message : pathsIn(sources).join();
+  };
+  const object = vaultSecretWith({ name: 'settings', from: './db' }, 'other');
+  assert.equal(pathsOf(choose([app, object])), 'secret/apps/shop/db');
+  assert.match(pathsOf(choose([app, vaultSecretWith({ form: './db' })])), /nearest name is from/);
+  const elsewhere = { ...object, metadata: { name: 'other', namespace: 'pay' } };
+  assert.throws(() => choose([app, elsewhere]), /specify its namespace with -n/);
+  assert.throws(
+    () => choose([app, object, { ...object, spec: { ...object.spec, from: './prod' } }]),
+    /different copies of VaultSecret shop\/other/,
+  );
+  const target = withAccessFile(
+    { operands: [], valueFlags: [], chartFlags: [], namespace: 'shop', accessFile: 'a.yaml' },
+    () => "{ real-secrets: true, secrets: { settings: { from: kv/all, namespaces: ['*'] } } }",
+  );
+  assert.equal(pathsOf(chooseApp([app], target)), 'kv/all');
 });

@@ -4,7 +4,11 @@ import { type ConfigPath, type Flaw, safeToQuote } from '../../../../shared/conf
 import { accessOf, allPaths, groupOf } from '../../../../shared/wire/access.ts';
 import { covers, isGrantable, prefixCovers } from '../../../../shared/wire/grant.ts';
 import { partForNamespace } from '../../../../shared/wire/namespace-folder.ts';
-import { type ClusterSecret, writesTo } from '../../../../shared/wire/vault-secret.ts';
+import {
+  type ClusterSecret,
+  type EntrySpec,
+  writesTo,
+} from '../../../../shared/wire/vault-secret.ts';
 import { splitKvPath } from '../grant-policies.ts';
 import { accessIn, SHARED_FOLDER } from '../plan.ts';
 import { pathsOfEntry, readsOfEntry, type SourceRead } from '../secret-sources.ts';
@@ -40,9 +44,10 @@ export function* secretProblems(options: SetupOptions): Iterable<Contradiction> 
   }
 }
 
-function* shapeProblems(
+/** `check` applies these to a VaultSecret too. */
+export function* shapeProblems(
   key: string,
-  secret: ClusterSecret,
+  secret: EntrySpec,
   at: ConfigPath,
 ): Iterable<Contradiction> {
   const ofKey = nameFlaw(key);

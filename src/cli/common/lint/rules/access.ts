@@ -21,7 +21,13 @@ import { hasAssumedNamespace, isLeftAlone } from '../../model/target.ts';
 import { annotationsOf, serviceAccountOf } from '../../model/workloads.ts';
 import { type Finding, mistake, unchecked, warning } from '../finding.ts';
 import { asInGrant, isInFolder } from '../own-folder.ts';
-import { asksOnlyByAnnotation, inNamespaceOf, type PlannedPod } from './rule.ts';
+import {
+  asksOnlyByAnnotation,
+  inNamespaceOf,
+  type Plan,
+  type PlannedPod,
+  type WrittenPod,
+} from './rule.ts';
 
 export function unservedNamespace(pod: PlannedPod): Finding[] {
   const { namespace, target } = pod;
@@ -30,14 +36,15 @@ export function unservedNamespace(pod: PlannedPod): Finding[] {
     (isCertain ? mistake : warning)('unserved-namespace', inNamespaceOf(pod, message)),
   ];
   if (isLeftAlone({ ...target, namespace })) {
-    const message = `pods in ${namespace} are not served: use another namespace, or a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)`;
+    const message = `pods in ${namespace} are not served: use another namespace, or a real Secret (ask your platform team to add it to secrets in access.yaml)`;
     return asksOnlyByAnnotation(pod) ? report(!pod.wasInjected && !isAssumed, message) : [];
   }
   if (!getsNoRole(pod)) return [];
-  return report(
-    !isAssumed,
-    `the access file gives the namespace ${namespace} no role: use another namespace, or ask your platform team to add it to namespaces or to a group`,
-  );
+  return report(!isAssumed, noRoleIn(namespace));
+}
+
+export function noRoleIn(namespace: string): string {
+  return `the access file gives the namespace ${namespace} no role: use another namespace, or ask your platform team to add it to namespaces or to a group`;
 }
 
 /** A name that is not valid has a placeholder, which another tool may fill in. */
@@ -53,19 +60,23 @@ interface OutsidePath extends PathRequest {
 
 export function neededGrant(pod: PlannedPod): Finding[] {
   if (pod.policy.loginMethod !== 'namespace' || getsNoRole(pod)) return [];
+  return missingGrants(pod, serviceAccountOf(pod.pod));
+}
+
+type Reader = WrittenPod & Pick<Plan, 'files'>;
+
+/** @param account undefined for a VaultSecret, which has only what all pods of its namespace have */
+export function missingGrants(pod: Reader, account: string | undefined): Finding[] {
   const { namespace, target, locate } = pod;
   const { permissions } = target;
-  const account = serviceAccountOf(pod.pod);
-  const identity = {
-    namespace,
-    serviceAccount: FORMS.serviceAccount.test(account) ? account : 'SERVICE-ACCOUNT',
-  };
+  const isValid = account === undefined || FORMS.serviceAccount.test(account);
+  const identity = { namespace, serviceAccount: isValid ? account : 'SERVICE-ACCOUNT' };
   const outside = deniedPaths(pod, identity);
   const isUndecided = (one: OutsidePath) =>
     target.hidesPermissions === true && isOwnDatabaseRole(one, namespace);
   const notes = outside.filter(isUndecided).map(({ path, output }) => ({
     ...unchecked(
-      `whether the pod may use ${path} was not checked, because Vault doesn't show your token this cluster's policies. It requires database-roles or a grant: to check that, add --access-file`,
+      `whether the ${account ? 'pod' : 'namespace'} may use ${path} was not checked, because Vault doesn't show your token this cluster's policies. It requires database-roles or a grant: to check that, add --access-file`,
     ),
     origin: locate.output(output),
   }));
@@ -77,7 +88,7 @@ export function neededGrant(pod: PlannedPod): Finding[] {
     permissions?.source === 'access-file' &&
     !hasAssumedNamespace(pod.original, target) &&
     FORMS.label.test(namespace) &&
-    identity.serviceAccount === account;
+    isValid;
   const toFinding = isCertain ? mistake : warning;
   return [
     toFinding('needs-grant', inNamespaceOf(pod, advice), locate.output(first.output)),
@@ -86,7 +97,7 @@ export function neededGrant(pod: PlannedPod): Finding[] {
 }
 
 /** The paths outside the pod's folder, except for those that the pod is known to have. */
-function deniedPaths(pod: PlannedPod, identity: PodIdentity): OutsidePath[] {
+function deniedPaths(pod: Reader, identity: PodIdentity): OutsidePath[] {
   const { files, layout, target } = pod;
   return files
     .flatMap((file) => (file.source.kind === 'variables' ? file.source.variables : file))
@@ -111,7 +122,7 @@ function isOwnDatabaseRole({ path, kind }: PathRequest, namespace: string): bool
 function adviceFor(
   missing: readonly PathRequest[],
   identity: PodIdentity,
-  { folder, group, target: { permissions } }: PlannedPod,
+  { folder, group, target: { permissions } }: Reader,
 ): string | undefined {
   const needed = missing.map(
     ({ path, kind }): MissingGrant => ({ ...identity, read: [], write: [], [kind]: [path] }),
@@ -124,14 +135,18 @@ function adviceFor(
   if (group !== undefined)
     return `the group ${group.name} has no access to a path outside its folder, ${folder}. To use the group's own secret, write ./NAME. If every namespace of the group may use the path, ask your platform team to add to the group${part}: ${formatPaths(grant)}`;
   const cause = `a path outside ${folder} needs a grant, which ${APPLY_COMMAND} creates`;
-  const narrower = ownServiceAccount(grant)
-    ? ''
-    : ' To limit the grant to this pod, give the pod a service account of its own.';
+  const isPod = identity.serviceAccount !== undefined;
+  const narrower =
+    !isPod || ownServiceAccount(grant)
+      ? ''
+      : ' To limit the grant to this pod, give the pod a service account of its own.';
   if (permissions === undefined)
     return `${cause}.${narrower} Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`;
   const reserved = missing.find((one) => permissions.isGrantedInNamespace(identity, one));
   if (reserved === undefined)
     return `${cause}.${narrower} If the secret's owners agree, ask your platform team to add to access.yaml${part}: ${formatGrant(grant)}`;
+  if (!isPod)
+    return `${reserved.path} is granted only to service accounts, and such a grant doesn't apply to a VaultSecret. Let the pod read the secret itself, as with vault-env. Or, if every pod of the namespace may use it, ask your platform team to add to access.yaml${part}: ${formatGrant(grant)}`;
   // A grant for the whole namespace would undo what the file's author has intended.
   const narrow = { ...grant, serviceAccount: ownServiceAccount(grant) ?? 'SERVICE-ACCOUNT' };
   return `${reserved.path} is granted only to other service accounts than this pod's, ${identity.serviceAccount}. If the pod may use it, run it with a service account of its own, and ask your platform team to add to access.yaml${part}: ${formatGrant(narrow)}`;

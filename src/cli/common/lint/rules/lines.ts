@@ -14,7 +14,6 @@ import {
   REMOVE_FIELD_WILDCARD,
   REMOVE_PATH_WILDCARD,
 } from '../../../../shared/wire/mistakes.ts';
-import { LIST_KEY } from '../../../../writer/list.ts';
 import { findTemplateError } from '../../model/template-check.ts';
 import { type Finding, mistake, warning } from '../finding.ts';
 import {
@@ -24,6 +23,7 @@ import {
   type Plan,
   type PlannedPod,
   settingsOf,
+  sourcesOf,
   templatesOf,
 } from './rule.ts';
 
@@ -39,8 +39,8 @@ function helmExpressionIn(template: string): string | undefined {
   return isInPath || findTemplateError(template) ? expression : undefined;
 }
 
-export function helmExpressions(pod: PlannedPod): Finding[] {
-  return [...linesOf(pod), ...settingsOf(pod), ...templatesOf(pod)].flatMap(
+export function helmExpressions(pod: LocatedPod & Pick<Plan, 'entries'>): Finding[] {
+  return [...linesOf(pod), ...settingsOf(pod), ...templatesOf(pod), ...sourcesOf(pod)].flatMap(
     ({ where, content, origin }) => {
       const expression = helmExpressionIn(content);
       if (expression === undefined) return [];
@@ -54,14 +54,7 @@ export function helmExpressions(pod: PlannedPod): Finding[] {
 }
 
 export function helmEscapes(pod: LocatedPod & Pick<Plan, 'entries'>): Finding[] {
-  const inEntries = (pod.entries ?? []).flatMap(({ id, sources }) =>
-    (sources instanceof Error ? [] : sources).map(({ key = 'from', text: content }) => ({
-      where: `${key} in the entry ${id}`,
-      content,
-      origin: () => pod.locate.template(LIST_KEY),
-    })),
-  );
-  return [...linesOf(pod), ...templatesOf(pod), ...inEntries]
+  return [...linesOf(pod), ...templatesOf(pod), ...sourcesOf(pod)]
     .filter(({ content }) => isEscapedForHelm(content))
     .map(({ where, origin }) => mistake('helm-escape', `${where} ${STILL_ESCAPED}`, origin()));
 }

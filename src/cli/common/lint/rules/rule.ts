@@ -99,6 +99,17 @@ export function templatesOf(pod: LocatedPod): Excerpt[] {
     }));
 }
 
+/** The sources of a writer's entries. */
+export function sourcesOf({ entries = [], locate }: LocatedPod & Pick<Plan, 'entries'>): Excerpt[] {
+  return entries.flatMap(({ id, sources }) =>
+    (sources instanceof Error ? [] : sources).map(({ key = 'from', text: content, file }) => ({
+      where: `${key} in the entry ${id}`,
+      content,
+      origin: () => locate.output(file.path),
+    })),
+  );
+}
+
 /** Puts the namespace's own folder into a message's example. */
 export function withOwnExample(message: string, folder: string): string {
   return message.replace(EXAMPLE_FOLDER, () => `${folder}/`);
@@ -115,7 +126,7 @@ export function asksOnlyByAnnotation({ policy, inputs }: PlannedPod): boolean {
 }
 
 /** For a message that may be wrong in another namespace. A grant for the wrong one would open a team's secret to another team. */
-export function inNamespaceOf({ original, target }: PlannedPod, message: string): string {
+export function inNamespaceOf({ original, target }: WrittenPod, message: string): string {
   return hasAssumedNamespace(original, target)
     ? `${namespaceAssumption(target)}. Otherwise, ${message}`
     : message;

@@ -6,6 +6,7 @@ import { parseManifest } from '../../manifests/manifests.ts';
 import { type Origin, originOf } from '../../manifests/origins.ts';
 import type { Step } from '../../manifests/yaml/lines.ts';
 import { APP_KINDS } from '../../model/kinds.ts';
+import { isVaultSecret } from '../../model/vault-secrets.ts';
 import { RELEASE_KINDS, VALUES_FIELDS } from '../../references/releases.ts';
 import { excerptsOf, isBeyondRepair, seemsToRequest } from './templates.ts';
 
@@ -94,7 +95,8 @@ export function* nodesUnder(
 ): Generator<Node> {
   const { value } = node;
   const { kind, apiVersion } = fields(value);
-  if (apiVersion && text(kind) && !KINDS.includes(String(kind))) return;
+  const isOurs = KINDS.includes(String(kind)) || isVaultSecret(fields(value));
+  if (apiVersion && text(kind) && !isOurs) return;
   if (except.includes(value) || (overridden.length > 0 && overridden.includes(node.path.join('.'))))
     return;
   yield node;

@@ -43,7 +43,9 @@ export function isBeyondRepair(text: string): boolean {
 
 /** Whether a line outside a comment has one of our names. A template can build a field in ways that no excerpt shows. */
 export function seemsToRequest(text: string): boolean {
-  return /^[^#\n\r\u2028\u2029]*(pod\.boostport\.com\/|from-vault\.)/m.test(withoutComments(text));
+  return /^[^#\n\r\u2028\u2029]*(pod\.boostport\.com\/|secret\.boostport\.com\/v\d|from-vault\.)/m.test(
+    withoutComments(text),
+  );
 }
 
 function withoutComments(template: string): string {
