@@ -9,11 +9,10 @@ import type { Pod } from '../../../shared/wire/kubernetes.ts';
 import { restoreReferences } from '../admission/restore-references.ts';
 import { ourContainer } from '../model/our-container.ts';
 import { annotationsOf } from '../model/workloads.ts';
-import type { App, Cluster } from './cluster.ts';
+import type { App } from './cluster.ts';
 import {
   AGENT,
   asksAgent,
-  type Home,
   hasSubPath,
   type NamedSecret,
   planApp,
@@ -22,7 +21,7 @@ import {
   secretsNamedBy,
   settingOf,
 } from './plan-app.ts';
-import { findWritten, type Written } from './written.ts';
+import { findWritten, type Reader, type ReadsDeps, type Written } from './written.ts';
 
 export interface Read {
   /** Undefined if the path is unknown, as when a template computes it. */
@@ -37,17 +36,7 @@ export interface Read {
   readonly change: 'in-place' | 'rollout' | 'restart' | 'new-pod' | 'release' | 'never';
 }
 
-/** An app, a VaultSecret, or a real Secret that stands in for a writer that wasn't found. */
-export interface Reader extends Pick<App, 'owner' | 'pod' | 'isTemplate'> {
-  /** What `./` means for a VaultSecret, if its Secret shows that. */
-  readonly folder?: string | undefined;
-}
-
-export interface ReadsDeps {
-  readonly cluster: Cluster;
-  readonly homeOf: (reader: Reader) => Home;
-  readonly unresolved: (reader: Reader, why: string) => void;
-}
+export type { Reader };
 
 const LOGIN_ANNOTATIONS = annotationsAskingFor('login');
 

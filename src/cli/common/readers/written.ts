@@ -1,5 +1,5 @@
 /** Finds the paths from which real Secrets are made: in the writers' entries, or else in what a Secret has recorded. */
-import { requestFor } from '../../../pod/secrets/read/request.ts';
+import { requestFor, type SecretRequest } from '../../../pod/secrets/read/request.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import {
   type ClusterSecret,
@@ -14,12 +14,26 @@ import { parseSources, pathsIn } from '../../../writer/sources.ts';
 import { annotationsOf } from '../model/workloads.ts';
 import type { App, Cluster } from './cluster.ts';
 import { installedSecretsOf, isClusterWriter } from './cluster-writer.ts';
-import { folderAt, requestsIn } from './plan-app.ts';
-import type { Read, Reader, ReadsDeps } from './reads.ts';
+import { folderAt, type Home, requestsIn } from './plan-app.ts';
 import type { RealSecret } from './real-secrets.ts';
 
+/** An app, a VaultSecret, or a real Secret that stands in for a writer that wasn't found. */
+export interface Reader extends Pick<App, 'owner' | 'pod' | 'isTemplate'> {
+  /** What `./` means for a VaultSecret, if its Secret shows that. */
+  readonly folder?: string | undefined;
+}
+
+export interface ReadsDeps {
+  readonly cluster: Cluster;
+  readonly homeOf: (reader: Reader) => Home;
+  readonly unresolved: (reader: Reader, why: string) => void;
+}
+
 /** A request from which a real Secret is made. */
-export interface Written extends Pick<Read, 'request' | 'problem'> {
+export interface Written {
+  /** Undefined if the path is unknown. */
+  readonly request: SecretRequest | undefined;
+  readonly problem?: string | undefined;
   /** `NAMESPACE/NAME`. */
   readonly secret: string;
   /** Undefined if the request may fill any key. */
