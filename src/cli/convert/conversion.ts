@@ -179,11 +179,8 @@ function convert(object: InputObject, objects: Objects, layout: SetupOptions): E
     objects,
   );
   requireNoVariable(entry.name);
-  if (!SECRET_NAME.test(entry.name) || entry.type === 'kubernetes.io/service-account-token')
-    throw new UnconvertibleError(
-      'makes a Secret whose name or type the writer refuses',
-      'choose another',
-    );
+  if (!SECRET_NAME.test(entry.name))
+    throw new UnconvertibleError('makes a Secret whose name the writer refuses', 'choose another');
   if (![...entry.keys.keys()].every(isSecretKey))
     throw new UnconvertibleError("has a key that a Secret can't have", 'correct the key');
   if (entry.from.length + entry.keys.size === 0)

@@ -3,6 +3,7 @@ import { groupOf } from '../../shared/wire/access.ts';
 import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { namespaceFlaw } from '../common/access/options/rules.ts';
+import { TOKEN_TYPES } from '../common/access/options/secret-rules.ts';
 import type { Converted } from './entry.ts';
 import { UnconvertibleError } from './objects.ts';
 
@@ -22,7 +23,12 @@ export function isReachable(namespace: string, layout: SetupOptions): boolean {
 
 /** @throws UnconvertibleError */
 export function placed(one: Converted, layout: SetupOptions): Converted {
-  const { namespace, secretName, reads, differences } = one;
+  const { namespace, secretName, spec, reads, differences } = one;
+  if (TOKEN_TYPES.includes(spec.type ?? ''))
+    throw new UnconvertibleError(
+      `makes a Secret of the type ${spec.type}, which gives access to the cluster, so the cluster's writer may not write it`,
+      'leave it to the tool that writes it now',
+    );
   if (isReserved(namespace, layout)) {
     if (reads.some(({ isWrite }) => isWrite))
       throw new UnconvertibleError(

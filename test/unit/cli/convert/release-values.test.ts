@@ -63,7 +63,10 @@ test("./ becomes the release's folder in any other namespace, but not where a te
   assert.deepEqual(specsIn('writers').app, { ...sources('.'), takeOver });
   assert.deepEqual(specsIn('shop').app, { ...sources('secret/apps/writers'), takeOver });
   assert.deepEqual(valuesIn('_grants.yaml').grants, [
-    { namespaces: ['shop'], read: [...'abdf'].map((name) => `secret/apps/writers/${name}`) },
+    {
+      namespaces: ['shop'],
+      read: ['a', 'b', 'd', 'f'].map((name) => `secret/apps/writers/${name}`),
+    },
   ]);
 });
 

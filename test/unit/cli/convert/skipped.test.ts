@@ -48,6 +48,11 @@ for (const [what, objects, says] of [
     externalSecret({ ...DB, target: { creationPolicy: 'Merge' } }),
     /whole Secrets/,
   ],
+  [
+    'a bootstrap token',
+    externalSecret({ ...DB, target: { template: { type: 'bootstrap.kubernetes.io/token' } } }),
+    /access to the cluster/,
+  ],
   ['no refresh', externalSecret({ ...DB, refreshInterval: '0s' }), /first value/],
   [
     'an automatic decoding',

@@ -22,7 +22,7 @@ const NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9]
 const DATA_KEY = /^(?!\.\.|\.$)[\w.-]{1,253}$/;
 const KEY_SECTIONS = ['keys', 'binaryKeys', 'constants'] as const;
 /** The writer's guard denies these. */
-const TOKEN_TYPES = ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token'];
+export const TOKEN_TYPES = ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token'];
 
 export function* secretProblems(options: SetupOptions): Iterable<Contradiction> {
   const entries = Object.entries(options.secrets ?? {});
