@@ -149,7 +149,7 @@ async function startWriter(stage: Stage, pod: KubeObject): Promise<Program> {
       command: process.execPath,
       // The chart's command has the options of Node between Node itself and the program.
       args: [...container.command.slice(1, -1), builtProgram('kubernetes-vault-writer'), directory],
-      env: { ...env, KUBERNETES_VAULT_LISTEN_ADDRESS: WRITER_IP },
+      env: { ...env, LISTEN_ADDRESS: WRITER_IP },
       log: join(folder, 'writer.log'),
     }),
   );
