@@ -12,7 +12,7 @@
 - name: osProblems
   expression: |-
     variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-    : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
+    : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)']
 # Where the request doesn't fit the settings, or the rest of the pod.
 - name: conflicts
   expression: |-

@@ -107,9 +107,9 @@
     !variables.hasReferences ? []
     : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
         .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-          ', but environment variables from Vault must be listed individually: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
+          ', but environment variables from Vault must be listed individually: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)')).flatten() +
       variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-        .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
+        .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)') +
       variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
         .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault reserves that name: rename yours') +
       (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []

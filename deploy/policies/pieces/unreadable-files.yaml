@@ -52,7 +52,7 @@
   expression: |-
     (size(variables.ignoredOwners) == 0 ? [] : ['all files from Vault belong to the user ' + string(variables.owner.runAsUser) +
       ', not to ' + variables.ignoredOwners[0] + ": remove the volume's defaultUser or user, or use a real Secret " +
-      '(ask an admin of the namespace: docs/how-to/real-secrets.md)']) +
+      '(create a VaultSecret: docs/how-to/real-secrets.md)']) +
     variables.lockedOut.map(c,
       'the container ' + c.name + " can't read " + c.files[0].name +
       ' (mode ' + c.files[0].mode + ', user ' + string(variables.owner.runAsUser) + ')' +

@@ -275,9 +275,9 @@ spec:
         !variables.hasReferences ? []
         : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-              ', but environment variables from Vault must be listed individually: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
+              ', but environment variables from Vault must be listed individually: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-            .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
+            .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
             .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault reserves that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
@@ -502,7 +502,7 @@ spec:
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: conflicts
       expression: |-
@@ -837,7 +837,7 @@ spec:
     - name: injector_osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: injector_conflicts
       expression: |-
@@ -1155,7 +1155,7 @@ spec:
       expression: |-
         (size(variables.ignoredOwners) == 0 ? [] : ['all files from Vault belong to the user ' + string(variables.owner.runAsUser) +
           ', not to ' + variables.ignoredOwners[0] + ": remove the volume's defaultUser or user, or use a real Secret " +
-          '(ask an admin of the namespace: docs/how-to/real-secrets.md)']) +
+          '(create a VaultSecret: docs/how-to/real-secrets.md)']) +
         variables.lockedOut.map(c,
           'the container ' + c.name + " can't read " + c.files[0].name +
           ' (mode ' + c.files[0].mode + ', user ' + string(variables.owner.runAsUser) + ')' +

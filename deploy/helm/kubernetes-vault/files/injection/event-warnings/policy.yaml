@@ -361,7 +361,7 @@ spec:
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)']
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: injector_agent
@@ -636,7 +636,7 @@ spec:
     - name: injector_osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (create a VaultSecret: docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: injector_conflicts
       expression: |-
@@ -956,7 +956,7 @@ spec:
       expression: |-
         (size(variables.ignoredOwners) == 0 ? [] : ['all files from Vault belong to the user ' + string(variables.owner.runAsUser) +
           ', not to ' + variables.ignoredOwners[0] + ": remove the volume's defaultUser or user, or use a real Secret " +
-          '(ask an admin of the namespace: docs/how-to/real-secrets.md)']) +
+          '(create a VaultSecret: docs/how-to/real-secrets.md)']) +
         variables.lockedOut.map(c,
           'the container ' + c.name + " can't read " + c.files[0].name +
           ' (mode ' + c.files[0].mode + ', user ' + string(variables.owner.runAsUser) + ')' +
