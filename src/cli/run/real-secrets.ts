@@ -23,7 +23,7 @@ export function accessFileWriter({ permissions }: Target, namespace: string): Wr
   const entries = permissions
     ?.secretsIn(namespace)
     .map(([key, spec]) => planEntry(entryOfAccessFile(key, spec, [namespace]), undefined));
-  return { entries, environment: { POD_NAMESPACE: UNKNOWN, VAULT_ADDR: UNKNOWN } };
+  return { entries, environment: { POD_NAMESPACE: namespace, VAULT_ADDR: UNKNOWN } };
 }
 
 export function realSecretsIn(namespace: string, writers: readonly Writer[]): RealSecrets {
