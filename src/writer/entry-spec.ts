@@ -17,6 +17,16 @@ export const NEVER_PRUNED: Texts = {
 /** With this much, one evaluation holds up the other teams for at most about a quarter of a second. */
 const BUDGET_SHARE = 1 / 8;
 
+/** For all VaultSecrets of a namespace: as much as a release of the chart vault-secrets holds. */
+export const MAX_SPEC_BYTES: number = 2 ** 20;
+/** What an object counts as at least, for the memory that it takes beside its spec. This allows 4,096 in a namespace. */
+const MIN_SPEC_BYTES = 256;
+
+/** What a spec counts toward `MAX_SPEC_BYTES`. */
+export function specBytesOf(spec: unknown): number {
+  return Math.max(MIN_SPEC_BYTES, JSON.stringify(spec).length);
+}
+
 /** The owner leaves out the namespace, so that a backup can be restored into another one. */
 export function entryOfObject(namespace: string, name: string, spec: EntrySpec): Entry {
   return { ...entryOf(name, spec, `VaultSecret/${name}`), namespaces: [namespace] };

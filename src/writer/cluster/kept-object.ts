@@ -3,7 +3,7 @@ import { formatTime } from '../../shared/base/duration.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { EntrySpec, VaultSecretStatus } from '../../shared/wire/vault-secret.ts';
 import { EntryKeeper } from '../entry-keeper.ts';
-import { entryOfObject } from '../entry-spec.ts';
+import { entryOfObject, specBytesOf } from '../entry-spec.ts';
 import type { Urgency } from './deps.ts';
 import type { ObjectState, WatchedObject } from './objects-api.ts';
 import { RefreshLoop } from './refresh-loop.ts';
@@ -16,8 +16,6 @@ import {
 } from './status.ts';
 import type { LimitedReading, Tenant } from './tenant.ts';
 
-/** What an object counts as at least, for the memory that it takes beside its spec. This allows 4,096 in a namespace. */
-const MIN_SPEC_BYTES = 256;
 /** Another installation may serve the namespace, and gets this long to say so in the status. */
 const OTHER_WRITER_MS = 2_000;
 const STATUS_RETRY_MS = 5_000;
@@ -96,7 +94,7 @@ export class KeptObject {
 
   #admit({ spec, isDeleted: _isDeleted, ...object }: WatchedObject): ObjectState {
     const { isServed, specs } = this.#tenant;
-    const bytes = isServed ? Math.max(MIN_SPEC_BYTES, JSON.stringify(spec).length) : 0;
+    const bytes = isServed ? specBytesOf(spec) : 0;
     this.#specBytes = specs.exchange(this.#specBytes, bytes);
     this.#spec = this.#specBytes > 0 ? spec : undefined;
     return object;

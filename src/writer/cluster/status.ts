@@ -12,8 +12,8 @@ import type { ReadyCondition } from '../../shared/wire/vault-secret.ts';
 import { EntryError } from '../entry-error.ts';
 import type { EntryKeeper } from '../entry-keeper.ts';
 import type { EntryProblem } from '../entry-problems.ts';
+import { MAX_SPEC_BYTES } from '../entry-spec.ts';
 import { NotEqualError } from '../kept-secret.ts';
-import { MAX_SPEC_BYTES } from './tenant.ts';
 
 export type Readiness = Pick<ReadyCondition, 'status' | 'reason' | 'message'>;
 

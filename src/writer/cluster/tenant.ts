@@ -5,6 +5,7 @@ import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { PodAccess } from '../../shared/wire/access.ts';
 import { unusable } from '../entry-error.ts';
 import type { KeeperDeps, Reading } from '../entry-keeper.ts';
+import { MAX_SPEC_BYTES } from '../entry-spec.ts';
 import { MAX_RUNNING_IN_LANE, retryBudget, type Schedule } from '../schedule.ts';
 import type { CpuShare } from './cpu-share.ts';
 import type { ClusterDeps, Urgency } from './deps.ts';
@@ -13,8 +14,6 @@ import { logInAs } from './namespace-login.ts';
 import { readingWith } from './reading.ts';
 
 const MIB = 2 ** 20;
-/** As much as a release of the chart vault-secrets holds. */
-export const MAX_SPEC_BYTES: number = MIB;
 /** Larger Secrets follow Vault all the same, but can't be restored while it is unavailable. */
 const MAX_REMEMBERED_BYTES = 4 * MIB;
 /** For one refresh. A template can read a hundred secrets, and a Secret can't hold more than 1 MiB of them. */

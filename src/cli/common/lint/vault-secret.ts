@@ -1,7 +1,7 @@
 /** Checks a VaultSecret. The result is that of a writer with one entry and no pod, so `--vault` and `run` treat both alike. */
 import { fields, text } from '../../../shared/base/json.ts';
 import { EntryError, unusable } from '../../../writer/entry-error.ts';
-import { entryOfObject } from '../../../writer/entry-spec.ts';
+import { entryOfObject, MAX_SPEC_BYTES, specBytesOf } from '../../../writer/entry-spec.ts';
 import { FORMS } from '../access/options/names.ts';
 import { UNKNOWN } from '../admission/admit.ts';
 import { fileOf, type Origin } from '../manifests/origins.ts';
@@ -177,8 +177,6 @@ function otherWriters(written: WrittenPod): Finding[] {
     : report(!isAssumed, `the entry secrets.${entry} in the access file`, 'remove this object');
 }
 
-const MAX_SPEC_BYTES = 2 ** 20;
-
 const byNamespace: Index = (object, namespace) => (isVaultSecret(object) ? [namespace] : []);
 
 /** The sum is computed once for each namespace, and not for each of its objects. */
@@ -188,15 +186,12 @@ const sizes = new WeakMap<readonly ManifestObject[], { total: number; largest: u
 function overSizeLimit({ original, namespace, scope, locate }: WrittenPod): Finding[] {
   const { total, largest } = sizes.getOrInsertComputed(scope.own(byNamespace, namespace), (all) => {
     const byName = new Map(
-      all.map(({ metadata, spec = {} }) => [
-        metadata?.name,
-        Buffer.byteLength(JSON.stringify(spec)),
-      ]),
+      all.map(({ metadata, spec = {} }) => [metadata?.name, specBytesOf(spec)]),
     );
     const [first] = [...byName].sort(([, a], [, b]) => b - a);
     return { total: byName.values().reduce((a, b) => a + b, 0), largest: first?.[0] };
   });
   if (total <= MAX_SPEC_BYTES || largest !== original.metadata?.name) return [];
-  const message = `the specs of the VaultSecrets in ${namespace} take ${Math.ceil(total / 1024)} KiB of JSON, and the writer accepts 1 MiB for a namespace. This one is the largest: store its long texts in Vault`;
+  const message = `the specs of the VaultSecrets in ${namespace} count as ${Math.ceil(total / 1024)} KiB, and the writer accepts ${MAX_SPEC_BYTES / 1024} KiB for a namespace: use fewer objects, or store long texts in Vault. This object is the largest`;
   return [mistake('size-limit', message, locate.field(['spec']))];
 }
