@@ -1,6 +1,7 @@
 import { FORMS, IMAGE_PATH } from '../../src/cli/common/access/options/names.ts';
 import { PLACEHOLDER } from '../../src/shared/base/placeholder.ts';
 import { configSchema, type JsonSchema } from './config-schema.ts';
+import { CLUSTERS_ENTRIES } from './entry-schema.ts';
 
 const PORT = { type: 'integer', minimum: 1, maximum: 65_535 };
 /** Ports and ranges with commas between them. `--set` makes a number of a single port. */
@@ -17,6 +18,7 @@ const LIST_OF_KUBERNETES = { type: 'array', items: { type: 'object' } };
 const LIST_OF_TEXTS = { type: 'array', items: { type: 'string', minLength: 1 } };
 const NUMBER_OR_SHARE = { type: ['integer', 'string'], minimum: 0, pattern: '^([0-9]+%)?$' };
 const TIME = { pattern: '^$|^([0-9]+(ms|s|m|h))+$' };
+const INTERVAL = { pattern: '^([0-9]{1,5}[hms]){1,3}$' };
 
 const POSITIVE_QUANTITY = {
   type: ['string', 'number'],
@@ -39,6 +41,13 @@ function resourcesOf(quantities: JsonSchema): JsonSchema {
     properties: { requests: quantities, limits: quantities, claims: LIST_OF_KUBERNETES },
   });
 }
+
+/** These are passed on as they are, so a placeholder can also stand for a whole map. */
+const OWN_RESOURCES = resourcesOf({
+  ...QUANTITIES,
+  type: ['object', 'string', 'null'],
+  pattern: PLACEHOLDER.source,
+});
 
 /** Either names or Kubernetes' references. */
 const PULL_SECRETS = {
@@ -123,7 +132,12 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
     pattern: VAULT_PATH.pattern,
     items: { type: 'string', ...VAULT_PATH },
   },
-  'injection.minRefresh': { pattern: '^([0-9]{1,5}[hms]){1,3}$' },
+  'realSecrets.refresh': { ...INTERVAL, not: { type: 'string', pattern: '^[0hms]*$' } },
+  'realSecrets.role': { ...VAULT_PATH, minLength: 1 },
+  'realSecrets.audience': { minLength: 1 },
+  'realSecrets.secrets': CLUSTERS_ENTRIES,
+  'realSecrets.resources': OWN_RESOURCES,
+  'injection.minRefresh': INTERVAL,
   'injection.mesh': { enum: ['', 'istio', 'linkerd'] },
   'injection.meshOptions': {
     type: 'object',
@@ -162,12 +176,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   updateStrategy: OF_KUBERNETES,
   podSecurityContext: OF_KUBERNETES,
   securityContext: OF_KUBERNETES,
-  // These are passed on as they are, so a placeholder can also stand for a whole map.
-  resources: resourcesOf({
-    ...QUANTITIES,
-    type: ['object', 'string', 'null'],
-    pattern: PLACEHOLDER.source,
-  }),
+  resources: OWN_RESOURCES,
   startupProbe: OF_KUBERNETES,
   livenessProbe: OF_KUBERNETES,
   readinessProbe: OF_KUBERNETES,

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { IMAGE_PATH } from '../../src/cli/common/access/options/names.ts';
 import { fields } from '../../src/shared/base/json.ts';
 import type { JsonSchema } from './config-schema.ts';
+import { OWN_WRITERS_ENTRIES } from './entry-schema.ts';
 import { orNull, orPlaceholder } from './value-rules.ts';
 import { emptyValues, valuesSchema } from './values-schema.ts';
 
@@ -22,6 +23,7 @@ export function withSharedRules(writerSchema: string, mainValuesYaml: string): s
   const schema = JSON.parse(writerSchema);
   const shared: JsonSchema = {
     ...fields(valuesSchema(mainValuesYaml)['properties']),
+    secrets: orNull(OWN_WRITERS_ENTRIES),
     // The main chart has the image's name in parts.
     image: orPlaceholder(
       orNull({

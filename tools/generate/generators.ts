@@ -3,6 +3,7 @@ import { withFigures } from '../../bench/report/readme-figures.ts';
 import { FULL_REPORT, README, SUMMARY } from '../../bench/report/report-file.ts';
 import { summary } from '../../bench/report/summary.ts';
 import { version } from '../../src/shared/base/version.ts';
+import { vaultSecretCrd } from '../chart/vault-secret-crd.ts';
 import {
   withSharedRules,
   writeEmptyValues,
@@ -54,6 +55,7 @@ const WHOLE_FILES: readonly Generator[] = [
     files: `${CHART}/files/empty-values.json`,
     rewrite: () => writeEmptyValues(read(`${CHART}/values.yaml`)),
   },
+  { files: `${CHART}/files/real-secrets/crd.yaml`, rewrite: vaultSecretCrd },
   { files: ACCESS_SCHEMA_FILE, rewrite: () => accessSchema() },
   { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },
   ...QUICK_START_POLICIES,

@@ -181,6 +181,37 @@ healing:
   # Allow the controllers to delete these pods, and no others. Has no effect unless injection.enabled is true.
   enabled: false
 
+# One writer of real Secrets for the whole cluster, which serves the teams' VaultSecrets. It can read and overwrite any Secret
+# that it can name. Requires namespaceRoles, Kubernetes 1.30, and the role that `kubernetes-vault apply` creates in Vault for
+# `real-secrets: true`. See docs/how-to/real-secrets.md.
+realSecrets:
+  # Install the writer and the CustomResourceDefinition of VaultSecret. The definition and the Secrets remain if you disable
+  # this again.
+  enabled: false
+  # How often each Secret is compared with Vault.
+  refresh: 1m
+  # The writer's role at namespaceRoles.loginMount.
+  role: writer
+  # Audience of the writer's service account token for that role.
+  audience: kubernetes-vault-writer
+  # The access file's `secrets`, which the writer puts into many namespaces. Setting this value doesn't grant the writer any
+  # access: edit the file, and run `kubernetes-vault apply -f access.yaml`.
+  #   secrets:
+  #     registry: { from: secret/shared/registry, namespaces: ['*'] }
+  secrets: {}
+  # Resource requests and limits of the writer. Its other pod settings are the controllers'.
+  resources:
+    # Reserved for the writer.
+    requests:
+      # Reserved CPU.
+      cpu: 100m
+      # Reserved memory.
+      memory: 128Mi
+    # Upper limits.
+    limits:
+      # Maximum memory.
+      memory: 512Mi
+
 # Which pods can get which named AppRoles: docs/reference/configuration.md#authorization.
 authorization:
   # A pod gets a credential only if a rule allows it. Without rules, no pod does.
@@ -435,7 +466,7 @@ metrics:
 
 # Network policies. They have no effect if the network plugin does not enforce them.
 networkPolicy:
-  # For the controllers, and for the pod of `helm test`.
+  # For the controllers and the pod of `helm test`. The writer of realSecrets gets a policy with the same egress rules.
   controllers:
     # Create the policy: other pods can connect only to the ports for health and metrics, and to namespaceRoles.reversePort.
     enabled: true

@@ -159,6 +159,9 @@ test("the charts' other rights match the golden file (else run make generate)", 
     'a cluster without admission policies': rightsIn(
       await afterSetup(WITHOUT_POLICIES, '--kube-version=1.34.0'),
     ),
+    "with the cluster's writer": rightsIn(
+      await afterSetup(DEFAULTS, '--set=realSecrets.enabled=true'),
+    ),
     'vault-secrets': rightsIn(await rendered(WRITER_CHART, stringify({ secrets, image: 'init' }))),
   });
 });

@@ -44,7 +44,11 @@ for (const [name, file] of VALUES_FILES) {
   if (name === 'policies-alone') continue;
   test(`values ${name}: the controllers and the doctor accept their configuration, and its files are mounted`, () => {
     const objects = objectsOf(name);
-    const pods = [theOnly('Deployment', objects).spec.template.spec, theOnly('Pod', objects).spec];
+    const controllers = objects.filter(({ metadata }) => !metadata.name.endsWith('-writer'));
+    const pods = [
+      theOnly('Deployment', controllers).spec.template.spec,
+      theOnly('Pod', objects).spec,
+    ];
     for (const pod of pods) {
       const loaded = loadSettings(configText(objects), ENVIRONMENT, mountedFiles(pod, objects));
       assert.deepEqual(loaded.ok ? [] : loaded.problems, []);

@@ -95,9 +95,10 @@ export async function objectsOfReleases(kube: Plane): Promise<string[]> {
   return found.toSorted();
 }
 
-/** Deletes the guards of rollouts and healing, which Helm keeps. */
+/** Deletes the guards, which Helm keeps. */
 export async function removeGuards(kube: Plane): Promise<void> {
-  const label = '?labelSelector=app.kubernetes.io/component+in+(rollouts-guard,healing-guard)';
+  const label =
+    '?labelSelector=app.kubernetes.io/component+in+(rollouts-guard,healing-guard,real-secrets-guard)';
   for (const name of ['policybindings', 'policies']) {
     await kube.request(
       'DELETE',
@@ -110,6 +111,7 @@ const COLLECTIONS = [
   ...['configmaps', 'services', 'serviceaccounts', 'pods', 'secrets'].map(
     (name) => `/api/v1/${name}`,
   ),
+  '/apis/apiextensions.k8s.io/v1/customresourcedefinitions',
   '/apis/apps/v1/deployments',
   '/apis/policy/v1/poddisruptionbudgets',
   '/apis/networking.k8s.io/v1/networkpolicies',

@@ -12,7 +12,9 @@ export function mountedFiles(
 ): (path: string) => string {
   const paths = containers[0].volumeMounts.flatMap(({ name, mountPath }: KubeObject) => {
     const volume = volumes.find((one: KubeObject) => one.name === name);
-    const own = objects.find(({ metadata }) => metadata.name === volume.configMap?.name);
+    const own = objects.find(
+      ({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === volume.configMap?.name,
+    );
     return (own ? Object.keys(own.data) : namesIn(volume)).map((file) => join(mountPath, file));
   });
   return (path) => {

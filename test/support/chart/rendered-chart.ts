@@ -48,7 +48,9 @@ export function theOnly(kind: string, objects: readonly KubeObject[]): KubeObjec
 /** The text of the controllers' configuration among these objects. */
 export function configText(objects: readonly KubeObject[]): string {
   const texts = objects.flatMap(({ kind, data }) =>
-    kind === 'ConfigMap' && 'kubernetes-vault.yml' in data ? [data['kubernetes-vault.yml']] : [],
+    kind === 'ConfigMap' && 'kubernetes-vault.yml' in data && !('writer.json' in data)
+      ? [data['kubernetes-vault.yml']]
+      : [],
   );
   if (texts.length !== 1) throw new Error(`there are ${texts.length} configurations`);
   return texts[0];

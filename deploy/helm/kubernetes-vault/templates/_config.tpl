@@ -35,7 +35,7 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- if include "kubernetes-vault.heals" . -}}
 {{- $_ := set $config "healing" (dict "enabled" true) -}}
 {{- end -}}
-{{- if (.Values.realSecrets).enabled -}}
+{{- if .Values.realSecrets.enabled -}}
 {{- $_ := set $config "realSecrets" (dict "enabled" true) -}}
 {{- end -}}
 {{- if eq .Values.election "raft" -}}

@@ -1,19 +1,25 @@
 {{- /*
-A feature's roles, with the guard that limits them: (list $ feature roles). `roles` maps the suffix of each role's name to
+A feature's roles for the controllers, with the guard that limits them: (list $ feature roles). `roles` maps the suffix of each role's name to
 its rules. docs/adr/0027-rollouts.md explains the order and the hooks.
 */ -}}
 {{- define "kubernetes-vault.guardedRight" -}}
+{{- $controllers := list (include "kubernetes-vault.serviceAccountName" (first .)) (include "kubernetes-vault.watchedNamespace" (first .)) -}}
+{{- include "kubernetes-vault.guardedRightOf" (concat . $controllers) -}}
+{{- end -}}
+
+{{- /* The same for any service account of the release: (list $ feature roles account namespace). An empty namespace means all. */ -}}
+{{- define "kubernetes-vault.guardedRightOf" -}}
 {{- $root := index . 0 -}}
 {{- $feature := index . 1 -}}
-{{- $account := include "kubernetes-vault.serviceAccountName" $root -}}
+{{- $account := index . 3 -}}
+{{- $namespace := index . 4 -}}
 {{- /* Each service account gets objects of its own, so that a guard never moves away from an account that has the right. */ -}}
 {{- $fullname := include "kubernetes-vault.fullname" $root -}}
 {{- $name := list $fullname $account | uniq | join "." -}}
 {{- $name = printf "%s%s-%s" $name (ternary "" (printf ".%s" $root.Release.Namespace) (eq $fullname $root.Release.Namespace)) $feature -}}
 {{- $keep := dict "helm.sh/resource-policy" "keep" -}}
 {{- /* An uninstall reads this annotation on the List, and an upgrade on the items. `helm lint` takes the latter for a mistake. */ -}}
-{{- $guard := include "kubernetes-vault.guard" (list $root $feature $name "" (ternary dict $keep (include "kubernetes-vault.knowsCluster" $root | empty))) | fromJsonArray -}}
-{{- $namespace := include "kubernetes-vault.watchedNamespace" $root -}}
+{{- $guard := include "kubernetes-vault.guard" (list $root $feature $name "" (ternary dict $keep (include "kubernetes-vault.knowsCluster" $root | empty)) $account) | fromJsonArray -}}
 {{- $role := ternary "ClusterRole" "Role" (empty $namespace) -}}
 # Helm applies Lists after the known kinds, and in their order, so the guard comes before the bindings of the roles.
 # Helm never deletes the guard, because it would do so even if the right could not be deleted.
@@ -72,7 +78,7 @@ rules:
 {{- if $isGuarded -}}
 {{- /* The copy has served. A hook is the only way to delete what a hook has created. */ -}}
 {{- $hook := dict "helm.sh/hook" "post-install,post-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" -}}
-{{- range include "kubernetes-vault.guard" (list $root $feature $name "-first" $hook) | fromJsonArray -}}
+{{- range include "kubernetes-vault.guard" (list $root $feature $name "-first" $hook $account) | fromJsonArray -}}
 {{- if hasKey $found (printf "%s/%s" .kind .metadata.name) }}
 ---
 {{ toYaml . }}
@@ -80,7 +86,7 @@ rules:
 {{- end -}}
 {{- else if $hasCluster -}}
 {{- /* Helm goes on after it has failed to create an object, but stops after a hook. So a copy of the guard comes first. */ -}}
-{{- range include "kubernetes-vault.guard" (list $root $feature $name "-first" (dict "helm.sh/hook" "pre-install,pre-upgrade")) | fromJsonArray -}}
+{{- range include "kubernetes-vault.guard" (list $root $feature $name "-first" (dict "helm.sh/hook" "pre-install,pre-upgrade") $account) | fromJsonArray -}}
 {{- if not (hasKey $found (printf "%s/%s" .kind .metadata.name)) }}
 ---
 {{ toYaml . }}
@@ -90,13 +96,13 @@ rules:
 {{- end -}}
 
 {{- /*
-The policies and bindings of files/FEATURE, for the controllers' service account: (list $ feature name suffix annotations).
+The policies and bindings of files/FEATURE, for one service account: (list $ feature name suffix annotations account).
 `name` replaces kubernetes-vault-FEATURE in each object's name, and `suffix` is appended.
 */ -}}
 {{- define "kubernetes-vault.guard" -}}
 {{- $root := index . 0 -}}
 {{- $feature := index . 1 -}}
-{{- $user := printf "system:serviceaccount:%s:%s" $root.Release.Namespace (include "kubernetes-vault.serviceAccountName" $root) -}}
+{{- $user := printf "system:serviceaccount:%s:%s" $root.Release.Namespace (index . 5) -}}
 {{- $objects := list -}}
 {{- range $root.Files.Get (printf "files/%s/guard.yaml" $feature) | splitList "\n---" -}}
 {{- $object := fromYaml . -}}

@@ -1,4 +1,4 @@
-{{- /* What all pods of the chart have in common: the controllers, the pod of `helm test`, and those of the upgrade check. */ -}}
+{{- /* What all pods of the chart have in common: the controllers, the writer, the pod of `helm test`, and those of the upgrade check. */ -}}
 {{- define "kubernetes-vault.podSettings" -}}
 enableServiceLinks: false
 {{- with include "kubernetes-vault.pullSecrets" (list . .Values.imagePullSecrets) | fromJsonArray }}
@@ -17,8 +17,8 @@ securityContext:
   {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- end -}}
 
-{{- /* The variables and volumes are shared by the controllers and the pod of `helm test`. Both read the configuration. */ -}}
-{{- define "kubernetes-vault.env" -}}
+{{- /* The variables that every configuration can use. */ -}}
+{{- define "kubernetes-vault.podEnv" -}}
 - name: KUBERNETES_NAMESPACE
   valueFrom:
     fieldRef:
@@ -27,6 +27,11 @@ securityContext:
   valueFrom:
     fieldRef:
       fieldPath: status.podIP
+{{- end -}}
+
+{{- /* The variables and volumes are shared by the controllers and the pod of `helm test`. Both read the configuration. */ -}}
+{{- define "kubernetes-vault.env" -}}
+{{ include "kubernetes-vault.podEnv" . }}
 {{- if .Values.injection.enabled }}
 # The doctor then fails while the admission policy is not in effect.
 - name: KUBERNETES_VAULT_INJECTION
@@ -51,17 +56,8 @@ securityContext:
   mountPath: /var/run/secrets/kubernetes-vault
   readOnly: true
 {{- end }}
-{{- if or .ca.existingConfigMap .ca.existingSecret }}
-- name: vault-ca
-  mountPath: /var/run/secrets/vault-ca
-  readOnly: true
 {{- end }}
-{{- if .clientCertificate.existingSecret }}
-- name: vault-client
-  mountPath: /var/run/secrets/vault-client
-  readOnly: true
-{{- end }}
-{{- end }}
+{{- include "kubernetes-vault.connectionMounts" . }}
 {{- with .Values.metrics }}
 {{- if .tls.existingSecret }}
 - name: metrics
@@ -100,21 +96,10 @@ securityContext:
 {{- else if .auth.approle.roleId }}
 {{ include "kubernetes-vault.secretVolume" (list "token" .auth.approle.existingSecret .auth.approle.key "secret-id") }}
 {{- else if and .auth.kubernetes.role .auth.kubernetes.audience }}
-- name: token
-  projected:
-    sources:
-      - serviceAccountToken:
-          audience: {{ .auth.kubernetes.audience | quote }}
-          expirationSeconds: 3600
-          path: token
-{{- end }}
-{{- include "kubernetes-vault.caVolume" (list "vault-ca" .ca) }}
-{{- with .clientCertificate.existingSecret }}
-- name: vault-client
-  secret:
-    secretName: {{ . | quote }}
+{{ include "kubernetes-vault.tokenVolume" (list "token" .auth.kubernetes.audience) }}
 {{- end }}
 {{- end }}
+{{- include "kubernetes-vault.connectionVolumes" . }}
 {{- with .Values.metrics }}
 {{- with .tls.existingSecret }}
 - name: metrics
@@ -137,6 +122,55 @@ securityContext:
 {{- end }}
 {{- with .Values.extraVolumes }}
 {{ toYaml . }}
+{{- end }}
+{{- end -}}
+
+{{- /* Vault's CA and the client certificate. Each item begins with a line break. */ -}}
+{{- define "kubernetes-vault.connectionMounts" -}}
+{{- with .Values.vault }}
+{{- if or .ca.existingConfigMap .ca.existingSecret }}
+- name: vault-ca
+  mountPath: /var/run/secrets/vault-ca
+  readOnly: true
+{{- end }}
+{{- if .clientCertificate.existingSecret }}
+- name: vault-client
+  mountPath: /var/run/secrets/vault-client
+  readOnly: true
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "kubernetes-vault.connectionVolumes" -}}
+{{- with .Values.vault }}
+{{- include "kubernetes-vault.caVolume" (list "vault-ca" .ca) }}
+{{- with .clientCertificate.existingSecret }}
+- name: vault-client
+  secret:
+    secretName: {{ . | quote }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- /* A token of the pod's service account: (list volume audience). */ -}}
+{{- define "kubernetes-vault.tokenVolume" -}}
+- name: {{ first . }}
+  projected:
+    sources:
+      - serviceAccountToken:
+          audience: {{ last . | quote }}
+          expirationSeconds: 3600
+          path: token
+{{- end -}}
+
+{{- /* The probes of a container with a port named health. */ -}}
+{{- define "kubernetes-vault.probes" -}}
+{{- range $name := list "startupProbe" "livenessProbe" "readinessProbe" }}
+{{- with get $.Values $name }}
+{{- $own := dict "httpGet" (dict "path" (ternary "/readyz" "/healthz" (eq $name "readinessProbe")) "port" "health") }}
+{{ $name }}:
+  {{- ternary (merge (deepCopy .) $own) . (pick . "exec" "grpc" "tcpSocket" | empty) | toYaml | nindent 2 }}
+{{- end }}
 {{- end }}
 {{- end -}}
 

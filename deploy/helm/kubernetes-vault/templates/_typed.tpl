@@ -14,7 +14,7 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- range $key, $resources := dict "resources" .Values.resources "injection.resources" .Values.injection.resources -}}
+{{- range $key, $resources := dict "resources" .Values.resources "injection.resources" .Values.injection.resources "realSecrets.resources" .Values.realSecrets.resources -}}
 {{- /* A placeholder, for a quantity or for a whole map, can't be compared. */ -}}
 {{- $isComparable := and (kindIs "map" ($resources).limits) (kindIs "map" ($resources).requests) -}}
 {{- range $name, $limit := ternary ($resources).limits dict $isComparable -}}

@@ -12,6 +12,7 @@
   (include "kubernetes-vault.problems.loginType" . | fromJsonArray)
   (include "kubernetes-vault.problems.versions" . | fromJsonArray)
   (include "kubernetes-vault.problems.rollouts" . | fromJsonArray)
+  (include "kubernetes-vault.problems.writer" . | fromJsonArray)
   (include "kubernetes-vault.problems.patterns" . | fromJsonArray)
   (include "kubernetes-vault.problems.typed" . | fromJsonArray)
   (include "kubernetes-vault.problems.others" . | fromJsonArray)

@@ -71,13 +71,7 @@ spec:
             - name: raft
               containerPort: {{ .Values.cluster.raftPort }}
             {{- end }}
-          {{- range $name := list "startupProbe" "livenessProbe" "readinessProbe" }}
-          {{- with get $.Values $name }}
-          {{- $own := dict "httpGet" (dict "path" (ternary "/readyz" "/healthz" (eq $name "readinessProbe")) "port" "health") }}
-          {{ $name }}:
-            {{- ternary (merge (deepCopy .) $own) . (pick . "exec" "grpc" "tcpSocket" | empty) | toYaml | nindent 12 }}
-          {{- end }}
-          {{- end }}
+          {{- include "kubernetes-vault.probes" . | trim | nindent 10 }}
           securityContext:
             {{- toYaml .Values.securityContext | nindent 12 }}
           resources:

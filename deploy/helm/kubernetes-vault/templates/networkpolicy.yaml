@@ -56,12 +56,12 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "kubernetes-vault.selectorLabels" $ | nindent 14 }}
-    {{- if ($.Values.realSecrets).enabled }}
+    {{- if $.Values.realSecrets.enabled }}
     # The leader polls the cluster's writer.
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: kubernetes-vault-writer
+              {{- include "kubernetes-vault.writer.selectorLabels" $ | nindent 14 }}
       ports:
         - port: 50000
     {{- end }}

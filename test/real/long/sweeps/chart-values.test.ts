@@ -28,6 +28,7 @@ import { quoting } from '../../../support/quoting.ts';
 import { RequestFailed } from '../../../support/real/admin-client.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { until } from '../../../support/until.ts';
+import { kubectl } from '../../manifests/kubectl.ts';
 
 const { namespace } = RELEASE;
 const DRY_RUN = 'dryRun=All&fieldValidation=Strict';
@@ -258,7 +259,7 @@ for (const values of VALUES_FILES.keys()) {
     test('a real API server accepts all objects and their pods under Pod Security restricted', async () => {
       const objects = await renderedObjects(values);
       const installed = (await objectsOfReleases(kube)).filter(
-        (name) => !/-(rollouts(-record)?|healing)-first$/.test(name),
+        (name) => !/-(rollouts(-record)?|healing|real-secrets)-first$/.test(name),
       ).length;
       assert.equal(installed, objects.filter(({ kind }) => kind !== 'Pod').length);
       if (values === 'policies-alone')
@@ -266,17 +267,18 @@ for (const values of VALUES_FILES.keys()) {
           notes,
           quoting('deploy/helm/kubernetes-vault/templates/NOTES.txt', 'without controllers'),
         );
-      const { name } = theOnly('Deployment', objects).metadata;
-      const { spec } = await get(`/apis/apps/v1/namespaces/${namespace}/deployments/${name}`);
-      await tryPod(spec.template, namespace);
+      const { items } = await get(`/apis/apps/v1/namespaces/${namespace}/deployments`);
+      for (const { spec } of items) await tryPod(spec.template, namespace);
       await tryPod(theOnly('Pod', objects), namespace);
     });
 
     WHILE_INSTALLED[values]?.();
 
-    test('an uninstall leaves nothing behind but the guards', async () => {
+    test('an uninstall leaves nothing behind but the guards and the kind VaultSecret', async () => {
       await helm.uninstall();
       await removeGuards(kube);
+      const kept = ['crd,clusterroles', '-l', 'app.kubernetes.io/component=vaultsecrets'];
+      await kubectl(['delete', ...kept], kube.laptop());
       assert.deepEqual(await objectsOfReleases(kube), []);
       assert.deepEqual((await get(`/api/v1/namespaces/${namespace}/secrets`)).items, []);
     });

@@ -27,7 +27,7 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [create, patch]
-  {{- if (.Values.realSecrets).enabled }}
+  {{- if .Values.realSecrets.enabled }}
   # For following the cluster's writer, even if this namespace isn't watched.
   - apiGroups: ['']
     resources: [pods]

@@ -1,0 +1,214 @@
+/** The kind VaultSecret and the writer's rights on a real API server, through the life of a release. Each test goes on from the last. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { CLUSTER_WRITER, VAULT_SECRET } from '../../../src/shared/wire/vault-secret.ts';
+import { helmOn, isAllowed, prepareForChart } from '../../support/chart/chart-cluster.ts';
+import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
+import { type KubeObject, RELEASE, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
+import { formerWriterChart } from '../../support/chart/writer-chart.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { AdminClient } from '../../support/real/admin-client.ts';
+import { startControlPlane } from '../../support/real/control-plane.ts';
+import { teamMember } from '../../support/real/team-member.ts';
+import { until } from '../../support/until.ts';
+import { kubectl } from '../manifests/kubectl.ts';
+
+const { apiVersion, kind, plural } = VAULT_SECRET;
+const { namespace } = RELEASE;
+const OBJECTS = `/apis/${apiVersion}/namespaces/shop/${plural}`;
+const CRD = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.secret.boostport.com`;
+const MERGE = { 'content-type': 'application/merge-patch+json' };
+const FROM = { from: './settings' };
+
+const [kube, formerWriter] = await Promise.all([shared(startControlPlane()), formerWriterChart()]);
+await prepareForChart(kube);
+const { run, install, uninstall } = helmOn(kube);
+const FEATURES = '--set=rollouts.enabled=true';
+const ENABLE = '--set=realSecrets.enabled=true';
+
+await run(
+  'install',
+  join(formerWriter, '../kubernetes-vault'),
+  `--values=${VALUES_FILES.get('token')}`,
+  '--set-json=watchNamespace="*"',
+  '--set=namespaceRoles.enabled=true',
+  FEATURES,
+);
+await run('upgrade', CHART, '--reuse-values');
+await run('upgrade', CHART, '--reuse-values', ENABLE);
+await until('the kind is served', () => kube.request('GET', OBJECTS));
+const team = await teamMember(kube, 'shop', 'edit');
+
+async function clientOf(account: string): Promise<AdminClient> {
+  const token = await kube.serviceAccountToken(namespace, account);
+  return new AdminClient(kube.url, { authorization: `Bearer ${token}` }, kube.caPem);
+}
+
+function apply(spec: object, name = 'settings') {
+  const object = JSON.stringify({ apiVersion, kind, metadata: { name }, spec });
+  return kubectl(['apply', '-n', 'shop', '-f', '-'], team, object);
+}
+
+const get = (path: string) => kube.request<KubeObject>('GET', path);
+
+test('a team with edit applies an entry, which no writer has observed yet', async () => {
+  const spec = {
+    name: 'other',
+    from: ['./a', 'secret/b'],
+    keys: { '.a_B-1': './a#b' },
+    binaryKeys: { b: '{{ "YQ==" }}' },
+    constants: { c: '' },
+    type: 'kubernetes.io/tls',
+    labels: { a: 'b' },
+    annotations: { c: 'd' },
+    valuesLike: 'vault-secrets-operator',
+    takeOver: 'if-equal',
+  };
+  await apply(spec, 'from-vault.all');
+  assert.deepEqual((await get(`${OBJECTS}/from-vault.all`)).spec, spec);
+  await apply({ ...FROM, takeOver: true });
+  assert.deepEqual((await get(`${OBJECTS}/settings`)).status, { observedGeneration: -1 });
+});
+
+test('kubectl apply rejects typos, and what the writer must not write', async () => {
+  await assert.rejects(apply({ ...FROM, namespaces: ['web'] }), /unknown field "spec.namespaces"/);
+  const create = (spec: object | undefined, name = 'wrong') =>
+    kube.request('POST', OBJECTS, { apiVersion, kind, metadata: { name }, spec });
+  for (const [spec, message] of [
+    [undefined, /spec: Required/],
+    [{ form: './a' }, /spec.from: Required/],
+    ...['settings', '', 1, true, [], [1], ['a'], { path: './a' }].map(
+      (from) => [{ from }, /spec.from/] as const,
+    ),
+    [{ keys: { 'a b': './a#b' } }, /spec.keys: .* letters, digits/],
+    [{ constants: { port: 5432 } }, /spec.constants.port/],
+    [{ ...FROM, takeOver: 'true' }, /spec.takeOver: Unsupported value/],
+    [{ ...FROM, name: 'from-vault.a' }, /pods ignore/],
+    [{ ...FROM, type: 'kubernetes.io/service-account-token' }, /spec.type: .* may not write/],
+    [{ ...FROM, type: 'bootstrap.kubernetes.io/token' }, /spec.type: .* may not write/],
+  ] as const) {
+    await assert.rejects(create(spec), { status: 422, answer: message }, JSON.stringify(spec));
+  }
+  await assert.rejects(create(FROM, 'from-vault.a'), /pods ignore/);
+});
+
+test('only the writer sets a status, which view can read with kubectl get', async () => {
+  const conditions = [{ type: 'Ready', status: 'False', reason: 'Denied', message: 'add a grant' }];
+  const patch = { status: { observedGeneration: 1, conditions } };
+  const writer = await clientOf(CLUSTER_WRITER);
+  await writer.request('PATCH', `${OBJECTS}/settings/status`, patch, MERGE);
+  const viewer = await teamMember(kube, 'shop', 'view');
+  const { stdout } = await kubectl(['get', 'vsec', 'settings', '-n', 'shop'], viewer);
+  assert.match(
+    stdout,
+    /^NAME +READY +REASON +AGE +MESSAGE\nsettings +False +Denied .* add a grant/,
+  );
+  await assert.rejects(kubectl(['delete', 'vsec/settings', '-n', 'shop'], viewer), /Forbidden/);
+  const flags = ['-n', 'shop', '--subresource=status', '--type=merge', '--patch={}'];
+  await assert.rejects(kubectl(['patch', 'vsec/settings', ...flags], team), /Forbidden/);
+});
+
+test('the writer writes Secrets that it can name, but no token, and nothing else', async () => {
+  const writer = await clientOf(CLUSTER_WRITER);
+  const secrets = '/api/v1/namespaces/kube-system/secrets';
+  const annotations = { 'kubernetes.io/service-account.name': 'default' };
+  const secret = (name: string, type?: string) => ({ metadata: { name, annotations }, type });
+  const change = { stringData: { a: 'b' } };
+  await writer.request('POST', secrets, secret('usual'));
+  await writer.request('PATCH', `${secrets}/usual`, change, MERGE);
+  await writer.request('GET', `${secrets}/usual`);
+  for (const type of ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token']) {
+    const create = () => writer.request('POST', `${secrets}?dryRun=All`, secret('new', type));
+    await until('the guard denies it', async () =>
+      assert.rejects(create, /may not/).then(() => true),
+    );
+    const name = type.slice(0, 4);
+    await kube.request('POST', secrets, secret(name, type));
+    await assert.rejects(writer.request('PATCH', `${secrets}/${name}`, change, MERGE), /may not/);
+  }
+  const configMaps = `/api/v1/namespaces/${namespace}/configmaps/kv-kubernetes-vault`;
+  await writer.request('GET', `${configMaps}-writer`);
+  for (const [method, path] of [
+    ['GET', secrets],
+    ['GET', `${secrets}?watch=1`],
+    ['DELETE', `${secrets}/usual`],
+    ['DELETE', `${OBJECTS}/settings`],
+    ['GET', `${configMaps}-config`],
+    ['POST', `/api/v1/namespaces/${namespace}/serviceaccounts/kv-kubernetes-vault/token`],
+  ] as const) {
+    await assert.rejects(writer.request(method, path), { status: 403 }, path);
+  }
+});
+
+test('the controllers can neither change the writer nor use its account, and touch no Secret', async () => {
+  const account = 'kv-kubernetes-vault';
+  const controllers = await clientOf(account);
+  const deployment = `/apis/apps/v1/namespaces/${namespace}/deployments/${account}-writer`;
+  const annotations = { 'pod.boostport.com/vault-versions': 'a' };
+  for (const template of [{ metadata: { annotations } }, { spec: { hostPID: true } }]) {
+    const patch = controllers.request('PATCH', deployment, { spec: { template } }, MERGE);
+    await assert.rejects(patch, /may change only/);
+  }
+  for (const right of [
+    { verb: 'patch', resource: 'configmaps', name: `${account}-writer` },
+    { verb: 'create', resource: 'configmaps', name: `${account}-writer` },
+    { verb: 'create', resource: 'serviceaccounts', subresource: 'token' },
+    { verb: 'create', resource: 'pods' },
+    { verb: 'patch', resource: 'pods' },
+    { verb: 'create', resource: 'pods', subresource: 'exec' },
+    { verb: 'create', resource: plural, group: 'secret.boostport.com' },
+    { verb: 'get', resource: 'secrets' },
+  ]) {
+    assert.ok(!(await isAllowed(kube, account, { ...right, namespace })), JSON.stringify(right));
+  }
+});
+
+async function assertKept(): Promise<void> {
+  assert.equal((await get(CRD)).metadata.deletionTimestamp, undefined);
+  await get(`${OBJECTS}/settings`);
+  const roles = `/apis/rbac.authorization.k8s.io/v1/clusterroles/${namespace}:kv-kubernetes-vault`;
+  for (const role of ['view', 'edit']) await get(`${roles}-${plural}-${role}`);
+}
+
+test("the kind outlasts a rollback to the last release, the value's removal and an uninstall, and the writer's rights don't", async () => {
+  const right = { verb: 'get', resource: 'secrets', namespace: 'shop' };
+  for (const [leave, comeBack] of [
+    [() => run('rollback', '1'), () => run('upgrade', CHART, '--reuse-values', ENABLE)],
+    [
+      () => run('upgrade', CHART, '--reuse-values', '--set=realSecrets.enabled=false'),
+      () => run('rollback'),
+    ],
+    [uninstall, () => install('real-secrets')],
+  ] as const) {
+    await leave();
+    await assertKept();
+    await until('the right is gone', async () => !(await isAllowed(kube, CLUSTER_WRITER, right)));
+    await comeBack();
+  }
+});
+
+test('another installation leaves the definition to its owner, and says how to take over one that differs', async () => {
+  const second = () =>
+    helmSucceeds(
+      'upgrade',
+      '--install',
+      'second',
+      CHART,
+      '--namespace=web',
+      `--kubeconfig=${kube.laptop().KUBECONFIG}`,
+      `--values=${VALUES_FILES.get('real-secrets')}`,
+    );
+  assert.doesNotMatch(await second(), /!! The CustomResourceDefinition/);
+  await uninstall();
+  await assertKept();
+
+  const older = { metadata: { annotations: { 'checksum/schema': 'older' } } };
+  await kube.request('PATCH', `${CRD}?fieldManager=helm`, older, MERGE['content-type']);
+  const notes = await second();
+  assert.match(notes, /differs .* the release kv in namespace kubernetes-vault\./);
+  for (const command of notes.match(/(?<=kubectl )\w+ --overwrite crd .*/g) ?? [])
+    await kubectl(command.split(' '), kube.laptop());
+  await second();
+  assert.notEqual((await get(CRD)).metadata.annotations['checksum/schema'], 'older');
+});
