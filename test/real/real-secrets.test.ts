@@ -210,21 +210,6 @@ test('the writer says how to get back the Role that a recreated namespace has lo
   await becomes('lost', DB);
 });
 
-test("the guide's flag gets an upgrade past a Role that a team has edited", async () => {
-  const guide = readTextSync(join(CHART, '../../../docs/how-to/shared-writer.md'));
-  const [, error = '', flag = ''] =
-    /fails with `(.*?)` for a Role.*`(--.*?)`/.exec(guide) ?? assert.fail();
-  const secrets = { edited: FROM_DB };
-  await install('edited', secrets);
-  const role = '/apis/rbac.authorization.k8s.io/v1/namespaces/shop/roles/edited-writer.shop';
-  await kube.request('PATCH', role, {
-    rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }],
-  });
-  const upgrade = ['upgrade', 'edited', SECRETS_CHART, valuesFile(secrets), ...ACCESS];
-  assert.match((await helm(...upgrade)).stderr, new RegExp(error));
-  await helmSucceeds(...upgrade, flag);
-});
-
 test('bad entries are reported, and stop no other', async () => {
   const policy = 'path "auth/token/create" { capabilities = ["update"] }';
   await vault.request('POST', 'sys/policies/acl/child', { policy });
@@ -639,13 +624,11 @@ test("the writer's account can touch only the listed Secrets, and can't make one
   ]) {
     await assert.rejects(forbidden, { status: 403 });
   }
-  await until('the guard is in effect', async () =>
-    /may not create/.test(
-      String(
-        await apply('listed', 'kube-system', 'kubernetes.io/service-account-token').catch(String),
-      ),
-    ),
-  );
+  for (const type of ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token']) {
+    await until(`the guard denies ${type}`, async () =>
+      /may not write/.test(String(await apply('listed', 'kube-system', type).catch(String))),
+    );
+  }
 });
 
 test('mistakes in the values are refused', async () => {

@@ -44,7 +44,7 @@ async function startSharedWriter() {
     WRITER_CHART,
     `--kubeconfig=${kube.laptop().KUBECONFIG}`,
     '--namespace=writers',
-    '--set=image=init,shared=true',
+    '--set=image=init',
     `--set-json=secrets=${JSON.stringify(secrets)}`,
   );
   const list = '/api/v1/namespaces/writers/configmaps/all-writer';

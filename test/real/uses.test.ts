@@ -324,7 +324,7 @@ test("a shared writer's Secrets of the same name each have their own users", asy
     join(CHART, '../vault-secrets'),
     `--kubeconfig=${admin.KUBECONFIG}`,
     '--namespace=writers',
-    '--set=image=init,shared=true',
+    '--set=image=init',
     `--set-json=secrets=${JSON.stringify(entries)}`,
   );
   for (const namespace of ['red', 'blue']) await create('app', naming('db', 'key'), { namespace });

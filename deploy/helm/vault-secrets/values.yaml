@@ -7,13 +7,7 @@
 #       type: kubernetes.io/dockerconfigjson
 #       keys: { .dockerconfigjson: 'secret/apps/shop/registry#config' }
 #       namespaces: [shop, shop-jobs]
-#     billing.settings:
-#       name: settings
-#       namespaces: [billing]
-#       from: secret/apps/billing/settings
 secrets: {}
-# Enable this if the writer serves many teams. Its pod then becomes ready even if some entries fail, and gets more memory.
-shared: false
 # If an entry lists a namespace that is missing or terminating, fail before anything is changed, and name the entries to remove.
 # Requires permission to list namespaces. Has no effect in `helm template` or Argo CD, which render without the cluster.
 # Disable it if a parent chart creates the namespaces in the same release.
@@ -21,8 +15,8 @@ shared: false
 checkNamespaces: null
 # How often each Secret is compared with Vault. The minimum is injection.minRefresh in the kubernetes-vault chart.
 refresh: 1m
-# If any Secret is written to another namespace, install an admission policy that prevents the writer from creating a
-# service account token there. Requires Kubernetes 1.30, and permission to create admission policies.
+# If any Secret is written to another namespace, install an admission policy that prevents the writer from writing a
+# service account token or a bootstrap token. Requires Kubernetes 1.30, and permission to create admission policies.
 guard: true
 # When this chart is a subchart with an alias, its objects are named RELEASE-ALIAS-writer, and this value overrides ALIAS.
 # Set it to vault-secrets to get RELEASE-writer, which is the name without an alias.
@@ -50,6 +44,6 @@ nodeSelector: { kubernetes.io/os: linux }
 tolerations: []
 # Name of a PriorityClass.
 priorityClassName: ''
-# Resource requests and limits of the pod's idle container. For the writer's own container, see
-# docs/reference/sizing.md#a-shared-writer.
+# Resource requests and limits of the pod's idle container. For the writer's own container, set annotations such as
+# pod.boostport.com/vault-limits-memory in podAnnotations.
 resources: { requests: { cpu: 1m, memory: 16Mi }, limits: { memory: 64Mi } }

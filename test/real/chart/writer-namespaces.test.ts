@@ -128,7 +128,7 @@ test("a team's own writer upgrades without permission to list namespaces", async
   const installer = helmOn(kube, await kube.serviceAccountToken(namespace, metadata.name));
 
   await installer.run('install', FORMER_CHART, valuesWith({ db: { from: 'secret/db' } }));
-  await installer.run('upgrade', WRITER_CHART, '--reuse-values', '--set=shared=true');
+  await installer.run('upgrade', WRITER_CHART, '--reuse-values');
   await installer.run('upgrade', WRITER_CHART, '--reset-then-reuse-values');
   await assert.rejects(
     installer.run('upgrade', WRITER_CHART, '--reuse-values', CHECK),

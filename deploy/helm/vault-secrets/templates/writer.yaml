@@ -1,3 +1,12 @@
+{{- if .Values.shared -}}
+{{- fail (join "\n" (list
+  "shared: the cluster's writer has replaced the shared writer. The installed release keeps working until you have moved its Secrets, which changes none of them:"
+  "  1. Add real-secrets: true to the access file, and run kubernetes-vault apply."
+  "  2. Apply a VaultSecret with takeOver: if-equal for each entry. kubernetes-vault convert writes them from this release's values file."
+  "  3. Wait until they are ready: kubectl wait vaultsecrets.secret.boostport.com --all -A --for=condition=Ready"
+  (printf "  4. Uninstall this release: helm uninstall %s -n %s" .Release.Name .Release.Namespace)
+  "See docs/how-to/real-secrets.md#move-a-secret-between-writers.")) -}}
+{{- end -}}
 {{- $name := include "vault-secrets.name" . -}}
 {{- $entries := include "vault-secrets.entries" . -}}
 {{- $maxBytes := 1048576 -}}
@@ -8,10 +17,6 @@
 {{- $values := omit .Values "global" "secrets" -}}
 {{- include "vault-secrets.dropNulls" $values -}}
 {{- $_ := include "vault-secrets.pullSecrets" . | fromJsonArray | set $values "imagePullSecrets" -}}
-{{- if .Values.shared -}}
-{{- $memory := dict "pod.boostport.com/vault-requests-memory" "128Mi" "pod.boostport.com/vault-limits-memory" "256Mi" -}}
-{{- $_ := merge (dict) (default dict $values.podAnnotations) $memory (dict "pod.boostport.com/vault-requests-cpu" "100m") | set $values "podAnnotations" -}}
-{{- end -}}
 {{- if not (or $registry .Values.image) -}}
 {{- fail "global.imageRegistry: is required; set it to the registry from your access file, or set image" -}}
 {{- end -}}
@@ -80,10 +85,10 @@ spec:
           command: [/usr/bin/node, --disable-sigusr1, --v8-pool-size=1, --eval, "process.on('SIGTERM', () => process.exit()); setInterval(() => {}, 1e9)"]
           readinessProbe:
             httpGet:
-              path: /livez/{{ if .Values.shared }}shared{{ else }}secrets{{ end }}
+              path: /livez/secrets
               port: {{ get (default dict $values.podAnnotations) "pod.boostport.com/vault-init-port" | default 50000 }}
               scheme: HTTPS
-            periodSeconds: {{ if .Values.shared }}15{{ else }}5{{ end }}
+            periodSeconds: 5
             timeoutSeconds: 3
           resources: {{ default dict $values.resources | toJson }}
           securityContext:

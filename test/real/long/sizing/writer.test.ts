@@ -1,14 +1,14 @@
-/** Helm installs a shared writer with a full list, which then runs under the chart's memory limit. */
+/** A shared writer that 2.0.0 has installed with a full list gets this version's program, under that chart's memory limit. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { every, systemClock } from '../../../../src/shared/base/clock.ts';
 import { LIST_KEY } from '../../../../src/writer/list.ts';
-import { Container, MIB } from '../../../integration/long/sizing/container.ts';
+import { Container } from '../../../integration/long/sizing/container.ts';
 import { helmSucceeds } from '../../../support/chart/helm.ts';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
-import { WRITER_CHART } from '../../../support/chart/writer-chart.ts';
+import { formerWriterChart } from '../../../support/chart/writer-chart.ts';
 import { asInImage } from '../../../support/init/init-image.ts';
 import { secretsVault } from '../../../support/init/secrets-vault.ts';
 import { shared } from '../../../support/installation/shared.ts';
@@ -43,7 +43,7 @@ for (const name of [HOME, ...TEAMS])
 const values = { image: 'init', shared: true, secrets: Object.fromEntries(entries) };
 const file = folder.write('values.json', JSON.stringify(values));
 const place = [`--kubeconfig=${kube.laptop().KUBECONFIG}`, `--namespace=${HOME}`];
-await helmSucceeds('install', 'secrets', WRITER_CHART, `--values=${file}`, ...place);
+await helmSucceeds('install', 'secrets', await formerWriterChart(), `--values=${file}`, ...place);
 
 const installed = (group: string, path: string) =>
   kube.request<KubeObject>('GET', `/${group}/v1/namespaces/${HOME}/${path}`);
@@ -53,13 +53,6 @@ const { annotations } = (await installed('apis/apps', 'deployments/secrets-write
 const limitMib = Number.parseInt(annotations['pod.boostport.com/vault-limits-memory'], 10);
 const volume = dirname(folder.write(`volume/${LIST_KEY}`, list));
 await kube.writeServiceAccountDir(HOME, 'secrets-writer', volume);
-
-test("a full list fits into Helm's record of the release", async (context) => {
-  const { data } = await installed('api', 'secrets/sh.helm.release.v1.secrets.v1');
-  const bytes = { list: list.length, release: atob(data.release).length };
-  context.diagnostic(JSON.stringify(bytes));
-  assert.ok(bytes.list > 0.95 * MIB && bytes.release < MIB / 2);
-});
 
 for (const sizes of [
   { usual: 1_000, large: 1_000 },
