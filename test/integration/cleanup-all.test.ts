@@ -173,6 +173,16 @@ test('grants keep the name unsafe until they have left the file', async () => {
   await assertKept('secret/data/shared/mail');
 });
 
+test('a secret that the access file copies into namespaces is kept', async () => {
+  await put('apps/certs/wildcard');
+  const secrets = { tls: { from: 'secret/apps/certs/wildcard', namespaces: ['*'] } };
+  await setUp({ realSecrets: true, secrets });
+  const output = await cleanup(`certs ${DESTROY}`);
+  assert.match(output, /wildcard \(kept: .*prod-writer\).*from the access file.*exit 1$/s);
+  await setUp();
+  assert.match(await cleanup(`certs ${DESTROY}`), SAFE);
+});
+
 test("a service account's roles and policies go, except for a grant that is still in the file", async () => {
   const grant = {
     namespaces: ['bank', 'busy'],

@@ -43,6 +43,23 @@ test("it doesn't report success while a role, token or entity is left, and a sec
   assert.deepEqual(await contentsOf(vault), kept);
 });
 
+test('a VaultSecret keeps its namespace in use, and a cluster without the kind needs no permission', async () => {
+  await startPod('syncing');
+  const withObject: RunOptions = { arrange: (cluster) => cluster.withVaultSecrets.push('syncing') };
+  assert.match(
+    await changesNothing('syncing --yes', withObject),
+    /VaultSecrets.*: syncing.*exit 1$/s,
+  );
+  const forbidden = (ofKind?: number): RunOptions => ({
+    arrange(cluster) {
+      const statuses = { v1: ofKind, vaultsecrets: 403 } as Record<string, number | undefined>;
+      cluster.onRequest = (path) => statuses[path.split('/').at(-1) ?? ''];
+    },
+  });
+  assert.match(await changesNothing('syncing --yes', forbidden()), /vaultsecrets.*exit 1$/s);
+  assert.match(await cleanup('syncing --yes', forbidden(404)), /Removed 1 role.*exit 0$/s);
+});
+
 test("it doesn't report success while a deleted namespace is stuck", async () => {
   for (const name of ['stuck', 'forced']) await startPod(name);
   const arrange: RunOptions['arrange'] = (cluster) => {

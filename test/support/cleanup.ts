@@ -17,12 +17,14 @@ export async function clusterFor({ folder, environment }: Administrator) {
     terminating: [] as string[],
     /** Each of these namespaces has a pod. */
     withPods: [] as string[],
+    withVaultSecrets: [] as string[],
     /** Returns a status to fail a request with. */
     onRequest: (_path: string): number | undefined => undefined,
   };
   const answerTo = (path: string) => {
     if (path === 'namespaces/kube-system') return { metadata: { uid: state.uid } };
     const pods = state.withPods.filter((one) => ['pods', `namespaces/${one}/pods`].includes(path));
+    if (path.endsWith('/vaultsecrets')) pods.push(...state.withVaultSecrets);
     const items =
       path === 'namespaces'
         ? [

@@ -1,8 +1,10 @@
 /** Finds the namespaces that are in use. Every error is thrown, so that none can make a namespace look unused. */
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { collectionAt, listAll } from '../../shared/kube/collections.ts';
 import { NOT_ENDED } from '../../shared/kube/pod-facts.ts';
 import type { KubeObject } from '../../shared/wire/kubernetes.ts';
+import { VAULT_SECRET } from '../../shared/wire/vault-secret.ts';
 
 export interface Usage {
   /** The namespaces that exist or have pods. */
@@ -39,6 +41,23 @@ export async function namespacesWithPods(client: KubeClient, only?: string): Pro
   return new Set(await listAll(pods, { fieldSelector: NOT_ENDED }));
 }
 
+/** The cluster's writer reads for a VaultSecret with its namespace's role, and would create that role again. */
+export async function namespacesWithReaders(client: KubeClient): Promise<Set<string>> {
+  const withPods = await namespacesWithPods(client);
+  const { apiVersion, plural } = VAULT_SECRET;
+  // Everyone may ask whether the kind exists, so a cluster without it requires no permission.
+  const api = await client
+    .json({ name: `look for the kind ${VAULT_SECRET.kind}`, path: `/apis/${apiVersion}` })
+    .catch(asKubeError);
+  if (isKubeError(api) && api.kind === 'notFound') return withPods;
+  const objects = collectionAt(
+    client,
+    `/apis/${apiVersion}/${plural}`,
+    ({ metadata }: KubeObject) => metadata?.namespace,
+  );
+  return withPods.union(new Set(await listAll(objects)));
+}
+
 export function refuseNamespacesInUse(
   namespaces: readonly string[],
   inUse: ReadonlySet<string>,
@@ -46,6 +65,6 @@ export function refuseNamespacesInUse(
   const rejected = [...new Set(namespaces).intersection(inUse)];
   if (rejected.length === 0) return;
   throw new Error(
-    `these namespaces have pods, which would lose their access to Vault: ${rejected.join(', ')}. Delete the namespaces or stop their pods first. A pod that is stuck in deletion counts too: find it with kubectl get pods -n NAMESPACE`,
+    `these namespaces have pods or VaultSecrets, which would lose their access to Vault: ${rejected.join(', ')}. Delete the namespaces first, or stop their pods and delete their VaultSecrets. A pod that is stuck in deletion counts too: find it with kubectl get pods -n NAMESPACE`,
   );
 }

@@ -102,7 +102,7 @@ export function remedies(found: Inheritance): string[] {
         `Vault has ${countOf(kind, all)}. ${FLAGS[kind] ? `Add ${FLAGS[kind]}, and confirm` : 'Confirm'} the removal.`,
     ),
     grants.length > 0 &&
-      `Remove the grants to the namespace, and those of its paths, from the access file, and apply the change. They are in ${policiesOf(grants)}. If you have added such a rule to one of those policies, remove it there.`,
+      `Remove the grants to the namespace, and the grants and secrets that name its paths, from the access file, and apply the change. They are in ${policiesOf(grants)}. If you have added such a rule to one of those policies, remove it there.`,
     groups.length > 0 &&
       `Remove the name from the group ${some(groups.map(({ name }) => name))} in the access file, and apply the change.`,
     handWritten.length > 0 &&

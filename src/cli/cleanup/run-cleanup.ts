@@ -10,7 +10,7 @@ import { AdminSession } from '../common/caller/admin-session.ts';
 import { logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
 import { Questions } from '../common/caller/questions.ts';
 import { TwoServersError } from '../common/caller/server.ts';
-import { namespacesWithPods, refuseNamespacesInUse, type Usage, usageOf } from './cluster.ts';
+import { namespacesWithReaders, refuseNamespacesInUse, type Usage, usageOf } from './cluster.ts';
 import type { CleanupCommand, Run, Terminal } from './command.ts';
 import { removeTeam } from './departure.ts';
 import { findInstallation, requirePermissions } from './installation.ts';
@@ -123,7 +123,7 @@ async function prepare(
   await requirePermissions(vault, installation, dryRun);
   const findUsage = async (): Promise<Usage> =>
     namespaces.length > 0
-      ? { inUse: await namespacesWithPods(kube), lingering: new Set() }
+      ? { inUse: await namespacesWithReaders(kube), lingering: new Set() }
       : usageOf(kube);
   return { vault, kube, installation, findUsage, inventory: new Inventory(vault, installation) };
 }

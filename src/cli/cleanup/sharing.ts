@@ -2,7 +2,7 @@
 import { rolePlaceholder } from '../../shared/vault/policy-templates.ts';
 import { prefixCovers } from '../../shared/wire/grant.ts';
 import { isAssignedRole } from '../../shared/wire/role-name.ts';
-import { DERIVED_MARKS, POLICY_MARKER } from '../common/access/marks.ts';
+import { DERIVED_MARKS, POLICY_MARKER, WRITER_MARK } from '../common/access/marks.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import {
   type Access,
@@ -84,7 +84,8 @@ export class Sharing {
   }
 
   /** Whether `apply` or Terraform writes the policy, for any cluster. */
-  isGenerated({ name }: Policy): boolean {
+  isGenerated({ name, text }: Policy): boolean {
+    if (text.includes(WRITER_MARK)) return true;
     return this.#all.installations.some(
       ({ ownFolder, ownRoleId, controllers, grantsPrefix, roleIdPrefix }) =>
         [ownFolder, ownRoleId, controllers].includes(name) ||
