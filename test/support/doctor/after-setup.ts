@@ -52,6 +52,7 @@ export async function doctorFindings(
     vault: { addr: vault.addr, auth: { kubernetes: { ...login, tokenFile } }, ...connection },
     kubernetes: { watchNamespace: '*', serviceNamespace: plan.namespace, service: 'controllers' },
     namespaceRoles,
+    realSecrets: { enabled: plan.realSecrets ?? false },
     rollouts: { ...values.rollouts, enabled: rollouts },
   };
   const settings = settingsOf(JSON.stringify(config), {}, { [tokenFile]: jwt });

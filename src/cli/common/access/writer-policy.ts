@@ -4,6 +4,7 @@ import { TRIAL_ROLE } from '../../../shared/wire/role-name.ts';
 import { rule, splitKvPath } from './grant-policies.ts';
 import { CLOSED_ROLES_MARKS, WRITER_MARK } from './marks.ts';
 import { namesInVault } from './plan.ts';
+import type { Access } from './policy-matching.ts';
 import type { KnownToVault, PolicyPlan } from './policy-plan.ts';
 import { creationRule } from './role-creation.ts';
 import { pathsOfSecrets } from './secret-sources.ts';
@@ -14,9 +15,7 @@ export function writerPolicy(plan: PolicyPlan, known: KnownToVault): string {
   const reads = pathsOfSecrets(plan.secrets).flatMap((path) => pathsInVault(plan, known, path));
   return [
     WRITER_MARK,
-    rule(`${roles}/+/role-id`, 'read'),
-    rule(`${roles}/+/secret-id`, 'update'),
-    rule(`${roles}/+/policies`, 'read'),
+    ...rightsOnRoles(pods).map(({ path, capabilities }) => rule(path, ...capabilities)),
     "# Create a missing role, in the controllers' shape. The writer can't change a role.",
     creationRule(`${roles}/+`, '"create"', ownFolder),
     CLOSED_ROLES_MARKS.begin,
@@ -25,6 +24,15 @@ export function writerPolicy(plan: PolicyPlan, known: KnownToVault): string {
     ...(reads.length > 0 ? ['# Read what "secrets" in the access file names.'] : []),
     ...new Set(reads.map((path) => rule(path, 'read'))),
   ].join('\n');
+}
+
+/** What the writer needs to log in with a role, and to notice that the role has got another policy. */
+export function rightsOnRoles(mount: string): Access[] {
+  return [
+    { path: `auth/${mount}/role/+/role-id`, capabilities: ['read'] },
+    { path: `auth/${mount}/role/+/secret-id`, capabilities: ['update'] },
+    { path: `auth/${mount}/role/+/policies`, capabilities: ['read'] },
+  ];
 }
 
 /** Patterns for the roles that the writer must neither use nor create. */

@@ -32,6 +32,7 @@ import {
   readInVault,
   withSetupCommand,
 } from './vault-settings.ts';
+import { examineWriter, ofWriter } from './writer.ts';
 
 type Deps = Omit<GrantsDeps, 'accessor'>;
 
@@ -75,7 +76,7 @@ async function examineEach(
   const ownPolicies = readOwnPolicies(vault);
   const ofRights = await examineRights(trial, engines, ownPolicies);
   const { finding: ofShapes, policiesByRole } = await examineRoleShapes(vault, roles, which);
-  const [ofLogin, ofRoles, ...ofRollouts] = await Promise.all([
+  const [ofLogin, ofRoles, ...others] = await Promise.all([
     examineLoginMount(deps, kube),
     examineRoleMount(deps, rollouts.leaseMounts, (accessor) =>
       examineGrants({ ...deps, accessor }, policiesByRole, which),
@@ -84,9 +85,12 @@ async function examineEach(
     examineLeaseRights({ ...deps, ownPolicies }, rollouts).catch(
       skipIfGivenUp(about('rollouts.leases')),
     ),
+    settings.realSecrets.enabled
+      ? examineWriter(deps, settings.kubernetes.serviceNamespace).catch(skipIfGivenUp(ofWriter))
+      : [],
   ]);
   return [
-    ...[ofLogin, ofRoles, ofRights, ...ofRollouts].flat(),
+    ...[ofLogin, ofRoles, ofRights, ...others].flat(),
     ...checkRolesAreListed([...policiesByRole.keys()], roles),
     ofShapes,
     ...checkEnginesAreKnown(deps),
