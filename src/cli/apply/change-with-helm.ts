@@ -7,6 +7,7 @@ import { DoctorPod } from './doctor-pod.ts';
 import { type Installer, installRelease, type Preview, requireInstalled } from './install.ts';
 import type { RunLock } from './lock.ts';
 import { afterHelm, type Outcome } from './outcome.ts';
+import { awaitSecrets, withAbsentSecret } from './written-secrets.ts';
 
 interface HelmRun {
   readonly planned: Planned;
@@ -47,8 +48,13 @@ export async function changeWithHelm({
   // Until now, the old file has told the next run which of the release's values were generated.
   await make(planned.steps.filter(waitsForHelm));
 
+  const unwritten = await awaitSecrets(deps, plan, preview.rendering);
   if (doctor) progress('running the doctor');
   const result = doctor?.run('installed');
   await requireInstalled(installer, planned).finally(() => result);
-  return afterHelm(await result, plan);
+  return afterHelm(
+    await result,
+    plan,
+    planned.lacksSecret ? withAbsentSecret(unwritten) : unwritten,
+  );
 }

@@ -104,7 +104,9 @@ export async function previewRelease(installer: Installer, planned: Planned): Pr
 export async function installRelease(installer: Installer, planned: Planned): Promise<void> {
   const { client, progress } = installer;
   const { plan, run } = planned.situation;
-  progress('running Helm, which waits until the controllers are ready');
+  progress(
+    `running Helm, which waits until the controllers ${plan.realSecrets ? 'and the writer ' : ''}are ready`,
+  );
   const reports = reportWhileWaiting(installer, 'Helm', () => waitingFor(client, plan.namespace));
   const { failure } = await upgrade(installer, planned, '--wait').finally(() =>
     reports[Symbol.dispose](),

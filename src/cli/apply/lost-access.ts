@@ -13,7 +13,7 @@ import { DERIVED_MARKS, FORMER_ACCOUNT_MARK } from '../common/access/marks.ts';
 import { ANY_NAME } from '../common/access/policy-matching.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
 import type { PolicyChange } from '../common/configure/change.ts';
-import { mayOverlap, scopeOf } from '../common/configure/namespace-scope.ts';
+import { includesNamespace } from '../common/configure/namespace-scope.ts';
 import type { Planned } from '../common/configure/plan-changes.ts';
 import { rulesAboveMarker, rulesBetween } from '../common/configure/policy-text.ts';
 import { listed, type Objection } from '../common/configure/refusal.ts';
@@ -29,7 +29,15 @@ import {
   UNKNOWN_VALUE,
 } from '../common/readers/plan-app.ts';
 import { findReads, type Read, type Reader } from '../common/readers/reads.ts';
-import { type Client, type Effect, effectOf, losesRule, withOwnPolicies } from './pod-access.ts';
+import { findWriterChange, frozenSecrets, homeOf, type Loss, mayFreeze } from './frozen-secrets.ts';
+import {
+  type Client,
+  type Effect,
+  effectOf,
+  losesRule,
+  type PodAccess,
+  withOwnPolicies,
+} from './pod-access.ts';
 
 export interface LostAccess {
   readonly objections: readonly Objection[];
@@ -56,7 +64,9 @@ export async function findLostAccess(
   planned: Planned,
 ): Promise<LostAccess> {
   const planning = effectOf(planned);
-  if (!takesAway(planned, planning)) return { objections: [], warnings: [] };
+  const writer = await findWriterChange(client, planned.situation);
+  if (!takesAway(planned, planning) && !(writer && mayFreeze(writer)))
+    return { objections: [], warnings: [] };
   const cluster = await readCluster(client, undefined, templateConfigMapsOf).catch(asKubeError);
   if (isKubeError(cluster)) return report([], [], cluster.message);
 
@@ -65,9 +75,13 @@ export async function findLostAccess(
     [planning.before, planning.after].flatMap((side) => side.loginOf(user.client).role ?? []),
   );
   const effect = await withOwnPolicies(session, planned, [...new Set(roles)]);
+  const isOurs = servesObjects(planned.situation);
+  const isServed = (side: PodAccess, namespace: string) =>
+    isOurs(namespace) && side.loginOf({ namespace }).role !== undefined;
+  const frozen = writer ? frozenSecrets(writer, cluster, effect, isServed) : [];
   const { forbidden } = cluster;
   return report(
-    users.flatMap((user) => lossesOf(user, effect)),
+    [...users.flatMap((user) => lossesOf(user, effect)), ...frozen],
     doubtsAbout(users, effect),
     forbidden.length > 0 ? `you may not list ${forbidden.join(', ')} in all namespaces` : undefined,
   );
@@ -120,9 +134,13 @@ function usersIn(cluster: Cluster, situation: Situation): User[] {
     unresolved: (app) => unresolved.add(app),
   });
   const clientOf = clientsOf(situation);
+  const hasWriter = cluster.apps.some(({ pod }) => isClusterWriter(pod));
+  const isOurs = servesObjects(situation);
   return all.flatMap(([reader, found]) => {
     // Nothing reads from Vault for a Secret whose writer is gone, and a terminating pod is replaced from its template.
     if (reader.owner.kind === 'Secret' || reader.pod.metadata?.deletionTimestamp) return [];
+    const { kind, namespace } = reader.owner;
+    if (kind === VAULT_SECRET.kind && !(hasWriter && isOurs(namespace))) return [];
     const reads = found.filter(({ as, secret }) => as === 'writer' || secret === undefined);
     const mayReadMore =
       unresolved.has(reader) ||
@@ -133,9 +151,9 @@ function usersIn(cluster: Cluster, situation: Situation): User[] {
 }
 
 /** The function returns undefined for a pod that doesn't log in with a role of this installation's namespaces. */
-function clientsOf({ names, files }: Situation): (reader: Reader) => Client | undefined {
-  const watched = scopeOf(files.own?.values['watchNamespace'] ?? '*');
-  const isWatched = new Map<string, boolean>();
+function clientsOf(situation: Situation): (reader: Reader) => Client | undefined {
+  const { names } = situation;
+  const isWatched = watchedBy(situation);
   return ({ pod, owner: { namespace, kind }, isTemplate }) => {
     // The cluster's writer reads the access file's `secrets` with a role of its own, and a VaultSecret as its namespace.
     if (isClusterWriter(pod)) return undefined;
@@ -155,16 +173,18 @@ function clientsOf({ names, files }: Situation): (reader: Reader) => Client | un
         ? ANNOTATION.role in annotations || asksAgent(pod)
         : ownerOfRole(named).namespace !== namespace;
     if (hasOtherLogin) return undefined;
-    const isOurs = isWatched.getOrInsertComputed(namespace, () =>
-      mayOverlap(watched, scopeOf([namespace])),
-    );
-    return isOurs ? { ...identity, role: named } : undefined;
+    return isWatched(namespace) ? { ...identity, role: named } : undefined;
   };
 }
 
-interface Loss {
-  readonly who: string;
-  readonly what: string;
+function watchedBy({ files }: Situation): (namespace: string) => boolean {
+  return includesNamespace(files.own?.values['watchNamespace'] ?? '*');
+}
+
+/** Whether the cluster's writer serves a namespace, provided that it has a role. */
+function servesObjects(situation: Situation): (namespace: string) => boolean {
+  const isWatched = watchedBy(situation);
+  return (namespace) => namespace !== homeOf(situation) && isWatched(namespace);
 }
 
 function lossesOf({ reader, client, reads }: User, { before, after }: Effect): Loss[] {

@@ -13,6 +13,7 @@ import {
   withChoiceInAdvice,
 } from '../common/findings/report.ts';
 import type { DoctorResult } from './doctor-pod.ts';
+import type { Unwritten } from './written-secrets.ts';
 
 /** The doctor only warns if no controller is running. */
 const REQUIRED = { 'kubernetes.election': 'that a controller is the leader', ...PROOFS };
@@ -26,7 +27,11 @@ export interface Outcome {
 const OF_APPS = /^(?:pods\..*|writers|rollouts\.workloads)$/;
 
 /** @param result undefined if the release has no controllers */
-export function afterHelm(result: DoctorResult | undefined, plan: SetupPlan): Outcome {
+export function afterHelm(
+  result: DoctorResult | undefined,
+  plan: SetupPlan,
+  unwritten: Unwritten = { lines: [], hasFailed: false },
+): Outcome {
   const { cluster } = plan;
   const installed = `kubernetes-vault ${version()} is installed in the cluster ${cluster.name}`;
   const advice = deployAdvice(cluster, cluster.choice);
@@ -49,12 +54,16 @@ export function afterHelm(result: DoctorResult | undefined, plan: SetupPlan): Ou
       'The changes were made, but the doctor has failed. Follow its advice, and run the same command again.';
     return { code: 1, lines: [...report, failure] };
   }
-  const missing = unseen(findings, plan);
+  const missing = [...unseen(findings, plan), ...unwritten.lines];
   const ending =
     missing.length > 0
-      ? [`${installed}, but the doctor has not seen:`, ...missing]
+      ? [
+          `${installed}, but ${unwritten.lines.length > 0 ? 'this run' : 'the doctor'} has not seen:`,
+          ...missing,
+        ]
       : [`kubernetes-vault ${version()} is ready in the cluster ${cluster.name}.`];
-  return { code: 0, lines: [...report, ...ending, ...advice] };
+  if (unwritten.hasFailed) ending.push('Remove the cause, and run the same command again.');
+  return { code: unwritten.hasFailed ? 1 : 0, lines: [...report, ...ending, ...advice] };
 }
 
 function reportOf(findings: readonly Finding[], choice: KubeconfigChoice): string[] {
@@ -76,6 +85,8 @@ function unseen(findings: readonly Finding[], { formerNamespaces = [] }: SetupPl
     lines.push(
       "  that every app gets its secrets: follow the advice above, or ask the app's team to",
     );
+  if (findings.some(({ isOfClusterWriter }) => isOfClusterWriter))
+    lines.push("  that the cluster's writer keeps its Secrets up to date: follow the advice above");
   // During a move of the controllers, both admission policies lead to the same Vault.
   if (findingOf('injection.overlap')?.result === 'warning' && formerNamespaces.length === 0)
     lines.push(

@@ -2,11 +2,12 @@
 import { text } from 'node:stream/consumers';
 import { shortened } from '../../shared/base/bounded.ts';
 import { type Clock, every } from '../../shared/base/clock.ts';
-import { fieldsIn, text as textIn } from '../../shared/base/json.ts';
+import { type Fields, fieldsIn, text as textIn } from '../../shared/base/json.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../../shared/kube/collections.ts';
 import type { Query } from '../../shared/kube/list-watch.ts';
 import type { KubeEvent, Pod } from '../../shared/wire/kubernetes.ts';
+import { CLUSTER_WRITER } from '../../shared/wire/vault-secret.ts';
 
 const LONGEST = 400;
 
@@ -62,8 +63,7 @@ export function reportWhileWaiting(
 
 /** Why the first of our pods that isn't ready waits, or why there is no pod. */
 export async function waitingFor(client: KubeClient, namespace: string): Promise<string[]> {
-  const labelSelector =
-    'app in (kubernetes-vault, kubernetes-vault-upgrade-check),app.kubernetes.io/name!=kubernetes-vault-doctor';
+  const labelSelector = `app in (kubernetes-vault, ${CLUSTER_WRITER}, kubernetes-vault-upgrade-check),app.kubernetes.io/name!=kubernetes-vault-doctor`;
   const pods = await list<Pod>(client, namespace, 'pods', { labelSelector });
   const isTrue = (pod: Pod, type: string) =>
     pod.status?.conditions?.some((one) => one.type === type && one.status === 'True');
@@ -79,16 +79,30 @@ export async function waitingFor(client: KubeClient, namespace: string): Promise
     });
     return events.slice(-1).map(({ message = '' }) => shortened(message, LONGEST));
   }
-  const hasRun = pod.status?.phase === 'Running';
-  const container = pod.spec?.containers?.[0]?.name ?? '';
-  const log = hasRun
-    ? await logOf(client, pod, container, { tailLines: '100' }).catch(() => '')
-    : '';
-  const logged = log
-    .split('\n')
-    .map(fieldsIn)
-    .findLast(({ level }) => level === 'warn' || level === 'error');
+  const logged = (await logLinesOf(client, pod, 100)).findLast(
+    ({ level }) => level === 'warn' || level === 'error',
+  );
   return [whyWaiting(pod, textIn(logged?.['msg']))];
+}
+
+/** The latest errors of a program's pods. */
+export async function loggedErrors(
+  client: KubeClient,
+  namespace: string,
+  program: string,
+): Promise<Fields[]> {
+  const labelSelector = `app.kubernetes.io/name=${program}`;
+  const pods = await list<Pod>(client, namespace, 'pods', { labelSelector });
+  const staying = pods.filter(({ metadata }) => !metadata?.deletionTimestamp);
+  const logs = await Promise.all(staying.map((pod) => logLinesOf(client, pod, 5_000)));
+  return logs.flat().filter(({ level }) => level === 'error');
+}
+
+async function logLinesOf(client: KubeClient, pod: Pod, count: number): Promise<Fields[]> {
+  if (pod.status?.phase !== 'Running') return [];
+  const container = pod.spec?.containers?.[0]?.name ?? '';
+  const log = await logOf(client, pod, container, { tailLines: String(count) }).catch(() => '');
+  return log.split('\n').map(fieldsIn);
 }
 
 /** @param logged the pod's own last warning */

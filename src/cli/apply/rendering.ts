@@ -11,6 +11,7 @@ import type {
 import { CONDITION_OF_ERRORS } from '../common/admission/denied-workloads.ts';
 import { configMapNameOf } from '../common/configure/installation.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
+import { isClusterWriter } from '../common/readers/cluster-writer.ts';
 
 export interface Rendering {
   /** The values that the user has given. They may hold secrets. */
@@ -60,7 +61,10 @@ function controllersIn(objects: readonly KubeObject[]): Controllers | undefined 
     objects.find((one) => one.kind === kind && (!name || one.metadata?.name === name)) as
       | T
       | undefined;
-  const [deployment, doctor] = [find<Deployment>('Deployment'), find<Pod>('Pod')];
+  const deployment = objects.find(
+    ({ kind, metadata = {} }) => kind === 'Deployment' && !isClusterWriter({ metadata }),
+  ) as Deployment | undefined;
+  const doctor = find<Pod>('Pod');
   const config = find<ConfigMap>('ConfigMap', doctor && configMapNameOf(doctor.spec));
   if (!deployment || !doctor || !config) return undefined;
   return {

@@ -86,7 +86,7 @@ function tokensRemain(pods: string, count: number, { vaultCli }: Run): Refusal {
     `Some pods still have tokens of auth/${pods}: ${count}.`,
     'Removing the mount would end them, together with their database users and other leases. Stop those pods first.',
     'Vault revokes a token even if it fails to drop its users (docs/how-to/leaked-secret.md#if-a-revocation-fails).',
-    'The token of a pod that is gone expires within a day. To end all of them now:',
+    'The token of a pod or writer that is gone expires within a day. To end all of them now:',
     `  ${vaultCli} lease revoke -prefix -sync auth/${pods}/login`,
   );
 }

@@ -13,6 +13,9 @@ await kvOn(vault, 'legacy', 1);
 await kvOn(vault, 'teams/kv');
 await vault.request('POST', 'sys/mounts/pki', { type: 'pki' });
 
+await vault.request('POST', 'secret/data/shared/registry', { data: { config: '{}' } });
+await vault.request('POST', 'legacy/data/old', { key: 'value' });
+
 const [DENIED, REFUSED, MISSING] = [{ status: 403 }, { status: 400 }, { status: 404 }];
 const NAME = 'kubernetes-vault-writer';
 const WRITER = { namespace: 'kubernetes-vault', name: NAME, audience: NAME };
@@ -199,5 +202,24 @@ test("an entry can't reach a missing engine, or another cluster's folder by acci
   await assert.rejects(
     reading('secret/data/prod/apps/shop/db'),
     /secrets: secret\/prod\/apps\/shop\/db \(the cluster prod/,
+  );
+});
+
+test('a new path needs a stored secret, but a deleted one stops no run', async () => {
+  const asia = new ClusterInVault(vault, 'asia');
+  const from = ['secret/shared/mail', 'teams/kv/data/mail', 'legacy/mail'];
+  const file = { ...ON, secrets: { mail: { from, namespaces: ['*'] } } };
+  await assert.rejects(
+    asia.apply(file),
+    /mail: secret\/shared\/mail\n {2}mail: teams\/kv\/mail\n {2}mail: legacy\/mail\n.*kv put.*\nNothing was changed/,
+  );
+  for (const path of ['secret/data/shared/mail', 'teams/kv/data/mail', 'legacy/mail'])
+    await vault.request('POST', path, { data: { key: 'value' } });
+  await asia.apply(file);
+  await vault.request('DELETE', 'secret/data/shared/mail');
+  const later = { ...asia.plan(file), madeAt: '2999-01-01T00:00:00.000Z' };
+  assert.match(
+    await asia.administrator.setsUp(later, '2>&1'),
+    /no secret at.*\n {2}mail: secret\/shared\/mail\nCorrect/,
   );
 });

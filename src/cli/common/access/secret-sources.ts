@@ -1,4 +1,6 @@
 /** What the access file's `secrets` read from Vault, as the writer's own code parses them. */
+import { secretsRequestedBy } from '../../../pod/secrets/plan/plan.ts';
+import { namesVersion } from '../../../pod/secrets/read/request.ts';
 import { possibleRequests, secretCalls } from '../../../pod/secrets/template/named-fields.ts';
 import type { ClusterSecret } from '../../../shared/wire/vault-secret.ts';
 import { entryOfAccessFile } from '../../../writer/entry-spec.ts';
@@ -34,6 +36,15 @@ function readsOf({ key, file: { source } }: Source): SourceRead[] {
 export function pathsOfEntry(key: string, secret: ClusterSecret): string[] {
   const reads = readsOfEntry(key, secret);
   return reads instanceof Error ? [] : [...new Set(reads.flatMap(({ path }) => path ?? []))];
+}
+
+/** The paths whose latest version an entry always needs. A template may read others, or do without them. */
+export function requiredPaths(key: string, secret: ClusterSecret): string[] {
+  const sources = parseSources(entryOfAccessFile(key, secret, []), '.');
+  const requested =
+    sources instanceof Error ? [] : sources.flatMap(({ file }) => secretsRequestedBy(file));
+  const latest = requested.map(({ request }) => request).filter((one) => !namesVersion(one));
+  return [...new Set(latest.map(({ path }) => path))];
 }
 
 /** All paths that the writer reads with its own token. */

@@ -52,6 +52,14 @@ export function mayOverlap(one: Scope, other: Scope, except: readonly Scope[] = 
   return newPatterns(ours).some((a) => newPatterns(theirs).some((b) => canMeet(a, b)));
 }
 
+/** Returns whether a value such as `watchNamespace` includes a namespace. It never includes kube-system. */
+export function includesNamespace(value: unknown): (namespace: string) => boolean {
+  const scope = scopeOf(value);
+  const known = new Map<string, boolean>();
+  return (name) =>
+    known.getOrInsertComputed(name, () => name !== 'kube-system' && includes(scope, name));
+}
+
 function includes(scope: Scope, namespace: string): boolean {
   try {
     return evaluate(scope, { request: { namespace } }) === true;

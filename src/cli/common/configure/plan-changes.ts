@@ -37,6 +37,7 @@ import {
 import { planRoles, refuseUnlistedRoles } from './roles.ts';
 import type { Run, Situation } from './situation.ts';
 import { refuseTooLarge } from './size-limits.ts';
+import { requireStored } from './stored-secrets.ts';
 import { planValues, refuseOtherClustersValues, type ValuesPlan } from './values.ts';
 import { readValuesFiles, requireWritable } from './values-files.ts';
 import { ignoreDenial, readVault, requirePermissions } from './vault-state.ts';
@@ -52,6 +53,8 @@ export interface Planned {
   readonly notes: readonly string[];
   /** For the end of any run. */
   readonly warnings: readonly string[];
+  /** One of the warnings says that an entry of `secrets` can't be read. */
+  readonly lacksSecret: boolean;
 }
 
 /**
@@ -100,6 +103,7 @@ export async function planChanges(
     if (given.madeAt !== undefined) planned = stepsFor(situation, keys);
   }
 
+  const absent = await requireStored(situation, session);
   const tuned = mountsToRetune(situation).map(
     (one) => [`sys/auth/${one}/tune`, 'update', 'sudo'] as const,
   );
@@ -111,13 +115,19 @@ export async function planChanges(
   // An issuer's outage may be brief, and must not keep anyone from revoking a grant.
   if (keys.reliesOnDiscovery && !(await fetchesKeys(session, names.accounts, vault.keyConfig)))
     planned = { ...planned, warnings: [...planned.warnings, ...cannotFetch(given.cluster.issuer)] };
-  return { ...planned, objections: roleObjections(situation, pods) };
+  const warnings = [...planned.warnings, ...absent];
+  return {
+    ...planned,
+    warnings,
+    lacksSecret: absent.length > 0,
+    objections: roleObjections(situation, pods),
+  };
 }
 
 function stepsFor(
   situation: Situation,
   { change: keys, notes: notesOnKeys }: KeysPlan,
-): Omit<Planned, 'objections'> {
+): Omit<Planned, 'objections' | 'lacksSecret'> {
   const { plan, names, vault } = situation;
   const values = planValues(situation);
   const roles = planRoles(situation);

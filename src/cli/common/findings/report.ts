@@ -16,6 +16,8 @@ interface Named {
   readonly check: string;
   /** A role or a pod, if the check has several findings. */
   readonly subject?: string;
+  /** Marks a problem of the cluster's writer or of the access file's `secrets`, as opposed to a team's VaultSecret. */
+  readonly isOfClusterWriter?: true;
   /** Kubernetes objects that the remedy says to apply. */
   readonly manifests?: readonly object[];
   /** The commands in the remedy, or in the reason of a skipped check, which may say how to check by hand. */

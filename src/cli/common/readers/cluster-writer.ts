@@ -2,7 +2,7 @@
 import { fields, fieldsIn } from '../../../shared/base/json.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
-import type { Pod } from '../../../shared/wire/kubernetes.ts';
+import type { ConfigMap, Pod } from '../../../shared/wire/kubernetes.ts';
 import {
   CLUSTER_WRITER,
   type ClusterSecret,
@@ -48,8 +48,13 @@ export function installedSecretsOf({
   pod,
   configMaps,
 }: PodModel): (readonly [key: string, spec: ClusterSecret])[] {
-  return writerConfigMapsOf(pod).flatMap((name) => {
-    const { secrets } = fieldsIn(configMaps.get(name)?.data?.[SETTINGS_KEY] ?? '');
-    return Object.entries(fields(secrets) as Record<string, ClusterSecret>);
-  });
+  return writerConfigMapsOf(pod).flatMap((name) => secretsIn(configMaps.get(name)));
+}
+
+/** @param configMap the writer's */
+export function secretsIn(
+  configMap: Pick<ConfigMap, 'data'> | undefined,
+): [key: string, spec: ClusterSecret][] {
+  const { secrets } = fieldsIn(configMap?.data?.[SETTINGS_KEY] ?? '');
+  return Object.entries(fields(secrets) as Record<string, ClusterSecret>);
 }

@@ -44,10 +44,18 @@ export function listRealSecrets(
           : searched !== undefined && home !== searched,
     };
   };
-  const secrets = collectionAt(
+  return listAll(secretMetadata(client, searched, decode), { labelSelector: RELEASE_LABEL });
+}
+
+/** @param namespace undefined for all namespaces */
+export function secretMetadata<T>(
+  client: KubeClient,
+  namespace: string | undefined,
+  decode: (secret: KubeObject) => T | undefined,
+) {
+  return collectionAt(
     { stream: (request) => client.stream({ ...request, accept: ONLY_METADATA }) },
-    `/api/v1/${searched === undefined ? '' : `namespaces/${searched}/`}secrets`,
+    `/api/v1/${namespace === undefined ? '' : `namespaces/${namespace}/`}secrets`,
     decode,
   );
-  return listAll(secrets, { labelSelector: RELEASE_LABEL });
 }

@@ -53,11 +53,14 @@ function summaryFindings(problem: StatusProblem, { writers }: Status): Finding[]
   const ofWriters = writers.deployments
     .filter(({ state }) => problem.reason === `writer-${state}`)
     .flatMap(({ namespace, name, problems }) =>
-      problems.map((one) =>
-        about('writers', `${namespace}/${name}`).problem({
-          ...problem,
-          ...one,
-          remedy: remedyOf(one),
+      problems.map(
+        (one): Finding => ({
+          ...about('writers', `${namespace}/${name}`).problem({
+            ...problem,
+            ...one,
+            remedy: remedyOf(one),
+          }),
+          ...(one.owner === 'platform' && { isOfClusterWriter: true }),
         }),
       ),
     );

@@ -31,6 +31,11 @@ test('an overlap with another installation is not "ready", unless the controller
   assert.deepEqual(outcomeOf(overlap, { ...PLAN, formerNamespaces: ['old'] }), [0, true]);
 });
 
+test('a problem of the cluster\'s writer is not "ready", unlike that of a team\'s VaultSecret', () => {
+  assert.deepEqual(outcomeOf([warning('writers')]), [0, true]);
+  assert.deepEqual(outcomeOf([{ ...warning('writers'), isOfClusterWriter: true }]), [0, false]);
+});
+
 test('without controllers, the output names what was not tried', () => {
   const { code, lines } = afterHelm(undefined, PLAN);
   assert.equal(code, 0);
