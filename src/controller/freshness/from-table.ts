@@ -8,6 +8,7 @@ import {
   runnable,
 } from '../../shared/base/advice.ts';
 import type { Explanation } from '../../shared/base/explanation.ts';
+import { hasLostNamespace } from '../../shared/wire/entry-problem.ts';
 import type { Subject } from '../../shared/wire/problems/problem.ts';
 import { REPORTED_BY_PODS, type RunningRow } from '../../shared/wire/problems/reported-by-pods.ts';
 import {
@@ -60,9 +61,8 @@ const OF_WHOLE_WRITER: readonly SecretProblem['reason'][] = [
 
 /** Whether the problem is a VaultSecret's own, so that only its team is alerted. */
 export function isOfOneObject({ reason, entry }: SecretProblem): boolean {
-  return (
-    entry?.isObject === true && entry.cause !== 'no-access' && !OF_WHOLE_WRITER.includes(reason)
-  );
+  const lacksRights = entry?.cause === 'no-access' || entry?.cause === 'no-login';
+  return entry?.isObject === true && !lacksRights && !OF_WHOLE_WRITER.includes(reason);
 }
 
 /** @param subject the pod itself, or one of the Secrets of a pod that is a writer */
@@ -114,19 +114,22 @@ function forWriter(problem: SecretProblem, remedy: Remedy, writer: Subject): Rem
   return isElsewhere || entry.cause === 'quota' ? asking('platform', steps) : steps;
 }
 
-/** The remedies for these reasons suit any writer. The others speak of a release's values or of a sidecar. */
+/** The usual remedies for these reasons suit any writer. The others speak of a sidecar. */
 const FOR_ANY_WRITER: readonly SecretProblem['reason'][] = [
-  'vault-unavailable',
-  'engine-changed',
-  'entry-missing',
-  'entry-unusable',
   'secret-not-owned',
+  'secret-not-equal',
   'secret-type-differs',
+  'secret-contested',
+  'secret-has-owner',
 ];
 
 function forClusterWriter(problem: SecretProblem, remedy: Remedy, writer: Subject): Remedy {
   const { reason, entry, secrets: [secret] = [] } = problem;
-  const first = entry && FOR_ANY_WRITER.includes(reason) ? `${remedy}. For the details, ` : '';
+  // For a lost namespace, the remedy of an entry that is no object speaks of a release's values.
+  const hasWording =
+    entry && explainForWriter(reason, entry) && (entry.isObject || !hasLostNamespace(problem));
+  const first =
+    hasWording || FOR_ANY_WRITER.includes(reason) ? `${String(remedy)}. For the details, ` : '';
   if (isOfOneObject(problem) && secret) {
     const name = entry?.key?.match(/^[a-z0-9][a-z0-9.-]*$/)?.[0];
     const objects = name ? `vaultsecret ${name}` : 'vaultsecrets';

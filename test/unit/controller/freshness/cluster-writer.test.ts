@@ -121,11 +121,18 @@ test("an entry of the access file alerts the platform team, even among teams' pr
   assert.deepEqual(rig.withEvents().sort(), ['bank/registry', 'home/kv-writer-1', 'shop/registry']);
 });
 
-test('an outage alerts the platform team, and not the teams', async () => {
+test('an outage or a refused login alerts the platform team, and not the teams', async () => {
   const rig = new Rig();
-  await rig.hears([ofObject('shop/db', 'vault-unavailable')]);
-  assert.match((await rig.platformAlerts()).join(), /vault-unavailable/);
-  assert.deepEqual([await rig.appAlerts(), rig.withEvents()], [[], ['home/kv-writer-1']]);
+  const refused = {
+    ...ofObject('bank/db', 'rejected'),
+    entry: { isObject: true, cause: 'no-login' },
+  } as const;
+  await rig.hears([ofObject('shop/db', 'vault-unavailable'), refused]);
+  assert.match((await rig.platformAlerts()).join(), /rejected.*vault-unavailable/);
+  assert.deepEqual(
+    [await rig.appAlerts(), rig.withEvents()],
+    [[], ['home/kv-writer-1', 'home/kv-writer-1']],
+  );
 });
 
 test("one team's 3,000 broken objects hide neither another team's problem nor its end", async () => {
