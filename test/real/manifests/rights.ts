@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import type { ControlPlane } from '../../support/real/control-plane.ts';
+import { jsonLines } from '../../support/real/json-lines.ts';
 import type { OpenBao } from '../../support/real/openbao.ts';
 import { DEPLOY, type Overlay } from './kubectl.ts';
 
@@ -69,11 +70,6 @@ export function unusedPaths(vault: OpenBao, overlay: Overlay): string[] {
     .map(({ request }) => request.path);
   const allowed = [...policy.matchAll(/^path "([^"]+)"/gm)].map(([, path = '']) => path);
   return allowed.filter((path) => !used.includes(path));
-}
-
-function jsonLines<T>(file: string): T[] {
-  const lines = readFileSync(file, 'utf8').split('\n');
-  return lines.filter((line) => line.endsWith('}')).map((line) => JSON.parse(line) as T);
 }
 
 function distinct(all: readonly string[]): string[] {

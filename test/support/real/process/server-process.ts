@@ -23,6 +23,7 @@ export interface Command {
   readonly cwd: string;
   /** The file for its output. */
   readonly log: string;
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** A server's process, which ends with the process that started it. */
@@ -38,7 +39,13 @@ export class ServerProcess {
     const log = openSync(command.log, 'a');
     const { PATH, GOGC } = process.env;
     // Vault's plugins for AWS must never ask the machine's metadata service for credentials.
-    const env = { PATH, GOGC, HOME: command.cwd, AWS_EC2_METADATA_DISABLED: 'true' };
+    const env = {
+      PATH,
+      GOGC,
+      HOME: command.cwd,
+      AWS_EC2_METADATA_DISABLED: 'true',
+      ...command.variables,
+    };
     const stdio = ['ignore', log, log] as const;
     this.#child = spawn(program, args, { cwd: command.cwd, env, stdio: [...stdio] });
     closeSync(log);
