@@ -8,6 +8,7 @@ import type { Found } from '../../src/cli/uses/users.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
 import { createKubeClient, type KubeRequest } from '../../src/shared/kube/api/kube-client.ts';
+import { VAULT_SECRET } from '../../src/shared/wire/vault-secret.ts';
 import { encodeVersions } from '../../src/shared/wire/versions.ts';
 import { helmOn } from '../support/chart/chart-cluster.ts';
 import { CHART, helmSucceeds } from '../support/chart/helm.ts';
@@ -18,6 +19,7 @@ import { APP, agentPod, ourPod, podAskingFor, withApp, workload } from '../suppo
 import { shared } from '../support/installation/shared.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { teamMember } from '../support/real/team-member.ts';
+import { until } from '../support/until.ts';
 import { admissionOn } from './injection/admission.ts';
 import { typeKubectl } from './manifests/kubectl.ts';
 
@@ -423,4 +425,33 @@ test("a writer's entry takes precedence over its Secret's annotation", async () 
   const withoutSecret = await found(editor, API, '-n', 'shop');
   await written('shop', 'api', 'shop/secrets', `${API}, kv/shop/prod/other`);
   assert.deepEqual(await found(editor, API, '-n', 'shop'), withoutSecret);
+});
+
+test("the chart's writer shows its entries, and a team finds its VaultSecrets with view", async () => {
+  const secrets = { registry: { from: 'teams/registry', namespaces: ['red'] } };
+  const realSecrets = JSON.stringify({ enabled: true, secrets });
+  await helmOn(plane).run(
+    'upgrade',
+    CHART,
+    '--reuse-values',
+    `--set-json=realSecrets=${realSecrets}`,
+  );
+  const { apiVersion, kind, plural } = VAULT_SECRET;
+  await until('the kind is served', () => plane.request('GET', `/apis/${apiVersion}/${plural}`));
+  await create('api', { apiVersion, kind, spec: { from: './api' } }, { namespace: 'blue' });
+  await create('web', naming('api', 'key'), { namespace: 'blue' });
+  const member = await teamMember(plane, 'blue', 'view');
+  const rows = await until('view includes the kind', async () => {
+    const some = await found(member, './api', '-n', 'blue', '--folder=kv/apps');
+    return some.length > 0 && some;
+  });
+  assert.deepEqual(rows, [
+    'VaultSecret/api writer in-place blue/api',
+    'Pod/web variable new-pod blue/api',
+  ]);
+  assert.ok(
+    (await found(admin, 'teams/registry', '-A')).includes(
+      'Deployment/kv-kubernetes-vault-writer writer in-place red/registry',
+    ),
+  );
 });
