@@ -1,5 +1,5 @@
 /** Whether Vault gives the cluster's writer what it needs, and no more than that. The controllers can't try its login. */
-import { elements, type Fields } from '../../../shared/base/json.ts';
+import { elements, type Fields, text } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, type VaultError } from '../../../shared/vault/client/vault-error.ts';
@@ -62,7 +62,7 @@ export async function examineWriter(
 function loginFault(login: Fields, namespace: string, policy: string): string | undefined {
   const subject = `system:serviceaccount:${namespace}:${CLUSTER_WRITER}`;
   if (login['bound_subject'] !== subject)
-    return `admits ${sanitize(String(login['bound_subject'] || 'every service account'))}, instead of only ${subject}`;
+    return `admits ${sanitize(text(login['bound_subject']) || 'every service account')}, instead of only ${subject}`;
   if (!elements(login['bound_audiences']).includes(AUDIENCES.writer))
     return `doesn't accept the writer's audience, ${AUDIENCES.writer}`;
   return elements(login['token_policies']).includes(policy)
