@@ -15,8 +15,8 @@ const [plane, vault] = await Promise.all([shared(startControlPlane()), shared(st
 await kvOn(vault);
 await vault.request('POST', 'secret/data/shared/registry', { data: { config: '{}' } });
 
-const TEMPLATE = `\${HOME}: {{ (secret "secret/data/shared/registry").Data.data.config }} # 'no'\n\u2028\u0085é`;
-const REGISTRY = { keys: { on: TEMPLATE }, constants: { pin: '007' }, namespaces: ['*'] };
+const TEMPLATE = `\t\${HOME}: {{ (secret "secret/data/shared/registry").Data.data.config }} # 'no'\n\u2028 é`;
+const REGISTRY = { keys: { on: TEMPLATE }, constants: { pin: '0o17' }, namespaces: ['*'] };
 const FOR_SHOP = { namespaces: ['shop'], read: ['secret/shared/mail'] };
 const PREVIEWS = { name: 'previews', namespaces: ['pr-*'], folder: 'previews/web' };
 const ACCESS = {

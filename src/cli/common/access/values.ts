@@ -1,4 +1,4 @@
-import { stringify } from 'yaml';
+import { Document, isNode, visit } from 'yaml';
 import {
   AUDIENCES,
   accessIn,
@@ -64,9 +64,23 @@ export function setupValues(
 
 /** The text of values.setup.yaml. Helm reads YAML 1.1, in which a name such as `no` needs quotes. */
 export function valuesText(plan: SetupPlan, hasVersions: boolean): string {
-  const style = { lineWidth: 0, singleQuote: true, aliasDuplicateObjects: false };
-  return stringify(overridingValues(plan, hasVersions), { version: '1.1', ...style });
+  const options = { version: '1.1', aliasDuplicateObjects: false } as const;
+  const document = new Document(overridingValues(plan, hasVersions), options);
+  const secrets = document.getIn(['realSecrets', 'secrets']);
+  // Helm would read some of the users' texts differently, such as 0o17 or a template that begins with a tab.
+  visit(isNode(secrets) ? secrets : null, {
+    Scalar(place, node) {
+      const isWord = place === 'key' && /^[a-z][\w./-]*$/i.test(String(node.value));
+      if (!isWord) node.type = 'QUOTE_DOUBLE';
+    },
+  });
+  return document
+    .toString({ lineWidth: 0, singleQuote: true, doubleQuotedAsJSON: true })
+    .replace(NOT_PLAIN_IN_YAML, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
+
+/** JSON leaves these as they are, but YAML 1.1 forbids them, or takes them for line breaks. */
+const NOT_PLAIN_IN_YAML = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
 /**
  * The values for a file that may follow an outdated values.yaml on Helm's command line. It also clears that file's grants,

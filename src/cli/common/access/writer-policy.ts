@@ -48,8 +48,9 @@ export function closedRoles(plan: Pick<PolicyPlan, 'namespace' | 'formerNamespac
 }
 
 /**
- * AppRole ignores the case of a role's name, but a policy doesn't. These patterns cover every other spelling by its first
- * capital letter, as in `S*` and `sA*`. No namespace or group has a capital letter.
+ * AppRole ignores the case of a role's name, but a policy doesn't: Vault 2.0.1 allows `SA_pay_ledger` although `sa_*` is
+ * denied. These patterns cover every other spelling by its first capital letter, as in `S*` and `sA*`. No namespace or
+ * group has a capital letter.
  */
 function withCapital(name: string): string[] {
   return [...name.matchAll(/[a-z]/g)].map(
