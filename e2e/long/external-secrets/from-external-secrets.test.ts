@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { REFRESH_AT } from '../../../src/shared/wire/vault-secret.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
@@ -248,7 +247,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await deleteDefinitions();
     await assertUnharmed();
     await reader.typed('vault kv patch secret/apps/shop/settings LEVEL=info');
-    await kubectl('annotate', 'vaultsecret/settings', SHOP, `${REFRESH_AT}=1`);
+    await reader.types(guide('how-to/real-secrets', 'Refresh now'));
     await eventually(
       'the Secret has the new value',
       async () => atob((await secret('shop', 'settings')).data.LEVEL) === 'info',

@@ -7,6 +7,7 @@ import { helmOn, isAllowed, prepareForChart } from '../../support/chart/chart-cl
 import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
 import { type KubeObject, RELEASE, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
 import { formerWriterChart } from '../../support/chart/writer-chart.ts';
+import { converted, externalSecret, staticSecret, store } from '../../support/convert.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { AdminClient } from '../../support/real/admin-client.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
@@ -69,6 +70,22 @@ test('a team with edit applies an entry, which no writer has observed yet', asyn
   assert.deepEqual((await get(`${OBJECTS}/from-vault.all`)).spec, spec);
   await apply({ ...FROM, takeOver: true });
   assert.deepEqual((await get(`${OBJECTS}/settings`)).status, { observedGeneration: -1 });
+});
+
+test("kubectl applies the folder that convert writes, and keeps each constant's text", async () => {
+  const texts = 'yes|0400|1e3|~|<<|2026-01-01| a\n|\ta\r\n|\u2028\x85||a\n\n'.split('|');
+  const data = Object.fromEntries(texts.map((text, n) => [`k${String(n).padStart(2, '0')}`, text]));
+  const { outputDir } = await converted([
+    store(),
+    externalSecret({ target: { name: 'on', template: { data } } }, { name: '2048' }),
+    staticSecret({ templates: { url: { text: 'db://{{ .Secrets.user }}\n' } } }),
+  ]);
+  const flags = ['-f', `${outputDir}/vaultsecrets`, '--dry-run=server', '--output=json'];
+  const { items } = JSON.parse((await kubectl(['apply', ...flags], team)).stdout);
+  assert.partialDeepStrictEqual(items, [
+    { metadata: { name: '2048' }, spec: { name: 'on', constants: data } },
+    { metadata: { name: 'app' }, spec: { from: 'secret/db', takeOver: 'if-equal' } },
+  ]);
 });
 
 test('kubectl apply rejects typos, and what the writer must not write', async () => {
