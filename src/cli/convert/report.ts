@@ -58,7 +58,7 @@ export function report(conversion: Conversion, access: MissingAccess, folder: st
       .map((vault) => `They read from the Vault ${vault}.`),
     paths === 0
       ? 'They need no further grant.'
-      : `They need grants for ${count(paths, 'path')}, which are in ${GRANTS_FILE}. A VaultSecret reads with its namespace's role, so a grant opens all fields of its secret to every pod of the namespace.`,
+      : `They need grants for ${count(paths, 'path')}: see ${GRANTS_FILE}. A VaultSecret reads with its namespace's role, so a grant opens all fields of its secret to every pod of the namespace.`,
     ...(access.lacksWriter
       ? [`The access file needs real-secrets: true, which ${GRANTS_FILE} has.`]
       : []),
