@@ -34,15 +34,21 @@ type Failure = UnnamedProblem & { readonly error: unknown };
 /** Only a problem that has kept a refresh from succeeding has an error. */
 export type EntryProblem = LocalProblem & { readonly error?: unknown };
 
-/** What is wrong with one entry and its Secrets. The maps' keys are `NAMESPACE/NAME`. */
+/** What is known about one of the entry's Secrets. */
+interface SecretState {
+  failure?: Failure | undefined;
+  isAbsent?: boolean;
+  repair?: Edit & { readonly at: number; readonly since: number | undefined };
+  ownedSince?: number | undefined;
+  expiry?: Expiry | undefined;
+}
+
+/** What is wrong with one entry and its Secrets. */
 export class EntryProblems {
   readonly #deps: WriterDeps;
   readonly #entry: Entry;
-  readonly #failures = new Map<string, Failure>();
-  readonly #absent = new Set<string>();
-  readonly #repairs = new Map<string, Edit & { readonly at: number; since: number | undefined }>();
-  readonly #ownedSince = new Map<string, number>();
-  readonly #expiries = new Map<string, Expiry | undefined>();
+  /** By `NAMESPACE/NAME`. */
+  readonly #states = new Map<string, SecretState>();
   #readFailure: Failure | undefined;
   #deletions: readonly UnnamedProblem[] = [];
 
@@ -52,7 +58,7 @@ export class EntryProblems {
   }
 
   get hasFailure(): boolean {
-    return this.#readFailure !== undefined || this.#failures.size > 0;
+    return this.#readFailure !== undefined || this.#states.values().some(({ failure }) => failure);
   }
 
   /** A problem with reading from Vault is listed for each Secret, because each may belong to another team. */
@@ -63,7 +69,7 @@ export class EntryProblems {
       return this.#problemsOf(secret).map((problem) => ({
         ...problem,
         secret,
-        entry: { key, ...problem.entry, ...(this.#absent.has(secret) && { isAbsent: true }) },
+        entry: { key, ...problem.entry, ...(this.#stateOf(secret).isAbsent && { isAbsent: true }) },
       }));
     });
   }
@@ -71,18 +77,16 @@ export class EntryProblems {
   #problemsOf(secret: string): LocalProblem[] {
     const { clock } = this.#deps;
     const name = `Secret ${secret}`;
-    const failure = this.#failures.get(secret);
+    const { failure, repair, expiry, ownedSince } = this.#stateOf(secret);
     // Vault is not read for a Secret that the writer can't access, so the last result may be out of date.
     const hasNoAccess = failure?.entry?.cause === 'no-access' && failure.reportFrom <= clock.now();
     const problems: (UnnamedProblem | undefined)[] = hasNoAccess
       ? [failure]
       : [failure, this.#readFailure, ...this.#deletions];
-    const repair = this.#repairs.get(secret);
     if (repair?.since !== undefined && this.#isRecent(repair.at)) {
       const { since, keys, editors } = repair;
       problems.push({ reason: 'secret-contested', reportFrom: since, keys, editors });
     }
-    const expiry = this.#expiries.get(secret);
     if (expiry) {
       const reportFrom = expiry.expiresAt - clock.wallClock() + clock.now();
       problems.push(
@@ -90,7 +94,6 @@ export class EntryProblems {
         ...caProblems(name, expiry.caExpiresAt, clock),
       );
     }
-    const ownedSince = this.#ownedSince.get(secret);
     if (ownedSince !== undefined)
       problems.push({ reason: 'secret-has-owner', reportFrom: ownedSince });
     // Each probe comes here for every Secret, and most have no problem.
@@ -102,7 +105,7 @@ export class EntryProblems {
   /** The time that is left for each certificate that should have been replaced by now. */
   overdueMs(): number[] {
     const now = this.#deps.clock.wallClock();
-    return [...this.#expiries.values()].flatMap((expiry) =>
+    return [...this.#states.values()].flatMap(({ expiry }) =>
       expiry && expiresSoon(expiry.expiresAt - now, 2 * (expiry.expiresAt - expiry.renewAt))
         ? expiry.expiresAt - now
         : [],
@@ -110,7 +113,7 @@ export class EntryProblems {
   }
 
   succeeded(secret: string): void {
-    this.#failures.delete(secret);
+    this.#stateOf(secret).failure = undefined;
   }
 
   /** Records that all of the entry's secrets have been read from Vault. */
@@ -120,13 +123,15 @@ export class EntryProblems {
   }
 
   readFailed(error: InitError, startedAt: number): void {
-    this.#readFailure = this.#logFailure(this.#entry.name, error, startedAt, this.#readFailure);
+    const { name, namespaces } = this.#entry;
+    const secret = namespaces.length === 1 ? `${namespaces[0]}/${name}` : name;
+    this.#readFailure = this.#logFailure(secret, error, startedAt, this.#readFailure);
   }
 
   failed(secret: string, error: unknown, startedAt: number): void {
-    const failure = this.#logFailure(secret, error, startedAt, this.#failures.get(secret));
-    this.#failures.set(secret, failure);
-    if (failure.entry?.cause === 'no-access') this.#absent.delete(secret);
+    const state = this.#stateOf(secret);
+    state.failure = this.#logFailure(secret, error, startedAt, state.failure);
+    if (state.failure.entry?.cause === 'no-access') state.isAbsent = false;
   }
 
   /** @param startedAt when the attempt began, because a timeout takes as long as the grace period */
@@ -162,18 +167,22 @@ export class EntryProblems {
       { secret, keys: clean(edit.keys), changedBy: clean(edit.editors) },
       'repaired a Secret that another party had changed',
     );
-    const [at, last] = [clock.now(), this.#repairs.get(secret)];
+    const [at, last] = [clock.now(), this.#stateOf(secret).repair];
     const since = last && this.#isRecent(last.at) ? (last.since ?? at) : undefined;
-    this.#repairs.set(secret, { ...edit, at, since });
+    this.#stateOf(secret).repair = { ...edit, at, since };
   }
 
   /** Records the state in which a refresh has left a Secret. */
   seen(secret: string, live: LiveSecret | undefined, note: Note | undefined): void {
-    if (live) this.#absent.delete(secret);
-    else this.#absent.add(secret);
-    this.#expiries.set(secret, note?.expiry);
-    if (!note || !live?.hasOwner) this.#ownedSince.delete(secret);
-    else if (!this.#ownedSince.has(secret)) this.#ownedSince.set(secret, this.#deps.clock.now());
+    const state = this.#stateOf(secret);
+    state.isAbsent = live === undefined;
+    state.expiry = note?.expiry;
+    state.ownedSince =
+      note && live?.hasOwner ? (state.ownedSince ?? this.#deps.clock.now()) : undefined;
+  }
+
+  #stateOf(secret: string): SecretState {
+    return this.#states.getOrInsertComputed(secret, () => ({}));
   }
 
   #isRecent(at: number): boolean {

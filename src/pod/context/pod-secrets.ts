@@ -97,7 +97,9 @@ export interface VaultAccess {
   /** The name of the role that issued the token, sanitized for use in messages. */
   readonly role: string;
   /** The service account login, which is only used in messages. It is undefined for a pod with VAULT_ROLE_ID. */
-  readonly serviceAccountLogin?: Omit<ServiceAccountLogin, 'jwtFile'> | undefined;
+  readonly serviceAccountLogin?:
+    | Omit<ServiceAccountLogin, 'mount' | 'role' | 'jwtFile'>
+    | undefined;
   /** The address and the CA of the Vault that has issued the token. */
   readonly issuer?: IssuingVault;
   /** Limits how many KV secrets are read at once. */

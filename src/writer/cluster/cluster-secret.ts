@@ -7,7 +7,7 @@ import { EntryKeeper, type KeeperDeps, type Outcome } from '../entry-keeper.ts';
 import { entryOfAccessFile } from '../entry-spec.ts';
 import type { Urgency } from './deps.ts';
 import type { HeldLogin } from './held-login.ts';
-import { readingWith } from './reading.ts';
+import { Readings } from './reading.ts';
 import { RefreshLoop } from './refresh-loop.ts';
 import type { TenantDeps } from './tenant.ts';
 
@@ -30,6 +30,7 @@ export class KeptClusterSecret {
   readonly #deps: ClusterSecretDeps;
   readonly #key: string;
   readonly #loop: RefreshLoop;
+  readonly #readings: Readings;
   /** The keepers that are new or failing, and so don't wait for the next regular refresh. */
   readonly #pending = new Set<EntryKeeper>();
   #regularAt = -Infinity;
@@ -38,6 +39,7 @@ export class KeptClusterSecret {
     this.spec = spec;
     this.#deps = deps;
     this.#key = key;
+    this.#readings = new Readings(deps, deps.own, { vault: deps.vault, role: deps.ownRole });
     this.#loop = new RefreshLoop(deps.clock, this);
   }
 
@@ -86,7 +88,6 @@ export class KeptClusterSecret {
 
   /** Gets all Secrets first, so that one answer from Vault is newer than each of them. */
   async #refreshAll(keepers: readonly EntryKeeper[]): Promise<Outcome[]> {
-    const { own, ownRole: role } = this.#deps;
     const inTurn = concurrencyLimit(MAX_RUNNING);
     const begun = await Promise.all(
       keepers.map(async (keeper) => [keeper, await inTurn(() => keeper.beginRefresh())] as const),
@@ -94,7 +95,7 @@ export class KeptClusterSecret {
     const vault = askingOnce(this.#deps.vault);
     return await Promise.all(
       begun.map(async ([keeper, finish]) => {
-        const outcome = await inTurn(() => finish(readingWith(this.#deps, own, { vault, role })));
+        const outcome = await inTurn(() => finish(this.#readings.create(vault)));
         if (outcome.failures === 0) this.#pending.delete(keeper);
         else if (this.keepers.get(keeper.namespaces[0] ?? '') === keeper) this.#pending.add(keeper);
         return outcome;

@@ -25,7 +25,8 @@ interface Work {
   readonly generation: number;
   readonly secret: string;
   readonly keeper: EntryKeeper;
-  readonly reading: LimitedReading;
+  /** Kept only while it has something to remember: an issued value, or which errors it has logged. */
+  reading?: LimitedReading | undefined;
 }
 
 /** Keeps the Secret and the status of one VaultSecret up to date. */
@@ -104,9 +105,11 @@ export class KeptObject {
     const { deps, cpu, remembered, retries } = this.#tenant;
     if (this.#work?.generation !== object.generation)
       this.#work = await cpu.inTurn(() => this.#newWork(object, spec));
-    const { secret, keeper, reading } = this.#work;
+    const work = this.#work;
+    const { secret, keeper, reading = this.#tenant.newReading() } = work;
     reading.restartCount();
     const outcome = await keeper.refresh(reading);
+    work.reading = outcome.failures > 0 || reading.reader.answers.size > 0 ? reading : undefined;
     this.#rememberedBytes = remembered.exchange(this.#rememberedBytes, keeper.rememberedBytes);
     if (this.#rememberedBytes === 0) keeper.forgetValues();
 
@@ -128,7 +131,6 @@ export class KeptObject {
       generation: object.generation,
       secret: entry.name,
       keeper: new EntryKeeper(keeperDeps, entry, folder),
-      reading: this.#tenant.newReading(),
     };
   }
 

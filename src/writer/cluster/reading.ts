@@ -1,10 +1,11 @@
-/** Reads Vault for one entry, with a token that is obtained only when the entry needs one. */
-
+/** Reads Vault for the entries that share a token, which is obtained only when one of them needs it. */
 import type { RetryDeps } from '../../pod/base/retry.ts';
 import type { VaultAccess } from '../../pod/context/pod-secrets.ts';
+import { Mounts } from '../../pod/secrets/read/mounts.ts';
 import { SecretReader } from '../../pod/secrets/read/reader.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { Secret } from '../../shared/base/secret.ts';
+import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { RetryableVaultError } from '../../shared/vault/client/vault-error.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
 import { InitError } from '../../shared/wire/termination.ts';
@@ -20,31 +21,50 @@ const NOT_LOGGED_IN: ClientToken = {
   renewable: false,
   uses: 0,
 };
+/** The cache of engines also remembers each path that it was asked for, so it must not live forever. */
+const MOUNTS_MS = 60 * 60_000;
 
-export function readingWith(
-  deps: RetryDeps,
-  held: HeldLogin,
-  given: Omit<VaultAccess, 'login'>,
-): Reading {
-  const access = { ...given, login: NOT_LOGGED_IN };
-  const reader = new SecretReader(deps, access);
-  return {
-    reader,
-    seen: new Map(),
-    async guard(requested) {
-      access.login = await held.get().catch((error: unknown) => {
-        throw loginError(error, given.role);
-      });
+export class Readings {
+  readonly #deps: RetryDeps;
+  readonly #held: HeldLogin;
+  readonly #access: Omit<VaultAccess, 'login'> & { login: ClientToken };
+  #cache: { readonly mounts: Mounts; readonly until: number } | undefined;
+
+  constructor(deps: RetryDeps, held: HeldLogin, access: Omit<VaultAccess, 'login'>) {
+    this.#deps = deps;
+    this.#held = held;
+    this.#access = { ...access, login: NOT_LOGGED_IN };
+  }
+
+  /** @param vault gets the requests for secrets */
+  create(vault: VaultClient): Reading {
+    const access = { ...this.#access, vault };
+    const reader = new SecretReader(this.#deps, access, undefined, this.#mounts());
+    const guard: Reading['guard'] = async (requested) => {
+      access.login = await this.#logIn();
       await reader.load(requested).catch((error: unknown) => {
-        if (error instanceof InitError && error.reason === 'secret-denied') held.suspect();
+        if (error instanceof InitError && error.reason === 'secret-denied') this.#held.suspect();
         throw error;
       });
-    },
-  };
-}
+    };
+    return { reader, seen: new Map(), guard };
+  }
 
-function loginError(error: unknown, role: string): InitError {
-  const text = `the writer cannot log in with the role ${role}: ${messageOf(error)}`;
-  if (error instanceof RetryableVaultError) return new InitError('vault-unavailable', text);
-  return new EntryError(new InitError('secret-rejected', text), { cause: 'no-login' });
+  #mounts(): Mounts {
+    const now = this.#deps.clock.now();
+    if (this.#cache === undefined || now >= this.#cache.until)
+      this.#cache = { mounts: new Mounts(this.#access), until: now + MOUNTS_MS };
+    return this.#cache.mounts;
+  }
+
+  async #logIn(): Promise<ClientToken> {
+    try {
+      this.#access.login = await this.#held.get();
+      return this.#access.login;
+    } catch (error) {
+      const text = `the writer cannot log in with the role ${this.#access.role}: ${messageOf(error)}`;
+      if (error instanceof RetryableVaultError) throw new InitError('vault-unavailable', text);
+      throw new EntryError(new InitError('secret-rejected', text), { cause: 'no-login' });
+    }
+  }
 }

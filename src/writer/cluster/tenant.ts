@@ -11,7 +11,7 @@ import type { CpuShare } from './cpu-share.ts';
 import type { ClusterDeps, Urgency } from './deps.ts';
 import { HeldLogin } from './held-login.ts';
 import { logInAs } from './namespace-login.ts';
-import { readingWith } from './reading.ts';
+import { Readings } from './reading.ts';
 
 const MIB = 2 ** 20;
 /** Larger Secrets follow Vault all the same, but can't be restored while it is unavailable. */
@@ -61,7 +61,7 @@ export class Tenant {
   /** Undefined if the namespace isn't served. */
   readonly #access: PodAccess | undefined;
   readonly #lanes = { routine: newLane(), urgent: newLane() };
-  #login: HeldLogin | undefined;
+  #session: { readonly login: HeldLogin; readonly readings: Readings } | undefined;
 
   constructor(deps: TenantDeps, namespace: string, access: PodAccess | undefined, cpu: CpuShare) {
     this.deps = deps;
@@ -89,12 +89,8 @@ export class Tenant {
   }
 
   newReading(): LimitedReading {
-    const { deps, namespace, cpu } = this;
-    if (this.#access === undefined) throw new Error(`the namespace ${namespace} isn't served`);
-    const { role, folder } = this.#access;
-    this.#login ??= new HeldLogin(deps, deps.vault, () =>
-      logInAs(deps.writer, deps.roles, namespace, role),
-    );
+    const { deps, cpu } = this;
+    this.#session ??= this.#newSession();
     let bytes = 0;
     const send: VaultClient['send'] = async (request, options) => {
       const answer = await deps.vault.send(request, options);
@@ -103,11 +99,7 @@ export class Tenant {
       if (bytes <= MAX_READ_BYTES) return answer;
       throw unusable('reads-too-much', 'the entry reads more than 4 MiB from Vault');
     };
-    const reading = readingWith(deps, this.#login, {
-      vault: { ...deps.vault, send },
-      role,
-      serviceAccountLogin: { gets: 'role-id', mount: '', role, namespace, folder: `${folder}/` },
-    });
+    const reading = this.#session.readings.create({ ...deps.vault, send });
     const restartCount = () => {
       bytes = 0;
     };
@@ -116,7 +108,18 @@ export class Tenant {
 
   /** Call this when the namespace's last object is gone, so that a preview leaves no token behind. */
   async logOut(): Promise<void> {
-    await this.#login?.revoke();
+    await this.#session?.login.revoke();
+  }
+
+  #newSession(): { login: HeldLogin; readings: Readings } {
+    const { deps, namespace } = this;
+    if (this.#access === undefined) throw new Error(`the namespace ${namespace} isn't served`);
+    const { vault, writer, roles } = deps;
+    const { role, folder } = this.#access;
+    const login = new HeldLogin(deps, vault, () => logInAs(writer, roles, namespace, role));
+    // A denial then comes with the grant that the namespace needs.
+    const serviceAccountLogin = { gets: 'role-id', namespace, folder: `${folder}/` } as const;
+    return { login, readings: new Readings(deps, login, { vault, role, serviceAccountLogin }) };
   }
 }
 

@@ -69,12 +69,18 @@ export class SecretReader {
   readonly #loggedErrors = new Map<string, string>();
   #mountsCheckedAt: number;
 
-  constructor(deps: RetryDeps, access: VaultAccess, kept: KeptVersions = new Map()) {
+  /** @param mounts readers with the same token can share them */
+  constructor(
+    deps: RetryDeps,
+    access: VaultAccess,
+    kept: KeptVersions = new Map(),
+    mounts: Mounts = new Mounts(access),
+  ) {
     this.#deps = deps;
     this.#kept = kept;
     this.#mountsCheckedAt = deps.clock.now();
     this.access = access;
-    this.mounts = new Mounts(access);
+    this.mounts = mounts;
     this.#sender = new SecretSender(deps, access);
   }
 
