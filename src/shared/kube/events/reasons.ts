@@ -48,7 +48,7 @@ const TABLE = {
     type: 'Warning',
     object: 'pod',
     meaning:
-      "A secret is [stale](../how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret). The Event can also be on a real Secret, or on its writer's Deployment",
+      "A secret is [stale](../how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret). The Event can also be on a VaultSecret, a real Secret, or a writer's Deployment",
   },
   VaultSecretCurrent: {
     type: 'Normal',
