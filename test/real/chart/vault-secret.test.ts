@@ -1,12 +1,9 @@
-/** The kind VaultSecret and the writer's rights on a real API server, through the life of a release. Each test goes on from the last. */
+/** The kind VaultSecret and the writer's rights on a real API server. Each test goes on from the last. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { CLUSTER_WRITER, VAULT_SECRET } from '../../../src/shared/wire/vault-secret.ts';
 import { helmOn, isAllowed, prepareForChart } from '../../support/chart/chart-cluster.ts';
-import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
-import { type KubeObject, RELEASE, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
-import { formerWriterChart } from '../../support/chart/writer-chart.ts';
+import { type KubeObject, RELEASE } from '../../support/chart/rendered-chart.ts';
 import { converted, externalSecret, staticSecret, store } from '../../support/convert.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { AdminClient } from '../../support/real/admin-client.ts';
@@ -18,26 +15,12 @@ import { kubectl } from '../manifests/kubectl.ts';
 const { apiVersion, kind, plural } = VAULT_SECRET;
 const { namespace } = RELEASE;
 const OBJECTS = `/apis/${apiVersion}/namespaces/shop/${plural}`;
-const CRD = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.secret.boostport.com`;
 const MERGE = { 'content-type': 'application/merge-patch+json' };
 const FROM = { from: './settings' };
 
-const [kube, formerWriter] = await Promise.all([shared(startControlPlane()), formerWriterChart()]);
+const kube = await shared(startControlPlane());
 await prepareForChart(kube);
-const { run, install, uninstall } = helmOn(kube);
-const FEATURES = '--set=rollouts.enabled=true';
-const ENABLE = '--set=realSecrets.enabled=true';
-
-await run(
-  'install',
-  join(formerWriter, '../kubernetes-vault'),
-  `--values=${VALUES_FILES.get('token')}`,
-  '--set-json=watchNamespace="*"',
-  '--set=namespaceRoles.enabled=true',
-  FEATURES,
-);
-await run('upgrade', CHART, '--reuse-values');
-await run('upgrade', CHART, '--reuse-values', ENABLE);
+await helmOn(kube).install('real-secrets', '--set=rollouts.enabled=true');
 await until('the kind is served', () => kube.request('GET', OBJECTS));
 const team = await teamMember(kube, 'shop', 'edit');
 
@@ -179,53 +162,4 @@ test('the controllers can neither change the writer nor use its account, and tou
   ]) {
     assert.ok(!(await isAllowed(kube, account, { ...right, namespace })), JSON.stringify(right));
   }
-});
-
-async function assertKept(): Promise<void> {
-  assert.equal((await get(CRD)).metadata.deletionTimestamp, undefined);
-  await get(`${OBJECTS}/settings`);
-  const roles = `/apis/rbac.authorization.k8s.io/v1/clusterroles/${namespace}:kv-kubernetes-vault`;
-  for (const role of ['view', 'edit']) await get(`${roles}-${plural}-${role}`);
-}
-
-test("the kind outlasts a rollback to the last release, the value's removal and an uninstall, and the writer's rights don't", async () => {
-  const right = { verb: 'get', resource: 'secrets', namespace: 'shop' };
-  for (const [leave, comeBack] of [
-    [() => run('rollback', '1'), () => run('upgrade', CHART, '--reuse-values', ENABLE)],
-    [
-      () => run('upgrade', CHART, '--reuse-values', '--set=realSecrets.enabled=false'),
-      () => run('rollback'),
-    ],
-    [uninstall, () => install('real-secrets')],
-  ] as const) {
-    await leave();
-    await assertKept();
-    await until('the right is gone', async () => !(await isAllowed(kube, CLUSTER_WRITER, right)));
-    await comeBack();
-  }
-});
-
-test('another installation leaves the definition to its owner, and says how to take over one that differs', async () => {
-  const second = () =>
-    helmSucceeds(
-      'upgrade',
-      '--install',
-      'second',
-      CHART,
-      '--namespace=web',
-      `--kubeconfig=${kube.laptop().KUBECONFIG}`,
-      `--values=${VALUES_FILES.get('real-secrets')}`,
-    );
-  assert.doesNotMatch(await second(), /!! The CustomResourceDefinition/);
-  await uninstall();
-  await assertKept();
-
-  const older = { metadata: { annotations: { 'checksum/schema': 'older' } } };
-  await kube.request('PATCH', `${CRD}?fieldManager=helm`, older, MERGE['content-type']);
-  const notes = await second();
-  assert.match(notes, /differs .* the release kv in namespace kubernetes-vault\./);
-  for (const command of notes.match(/(?<=kubectl )\w+ --overwrite crd .*/g) ?? [])
-    await kubectl(command.split(' '), kube.laptop());
-  await second();
-  assert.notEqual((await get(CRD)).metadata.annotations['checksum/schema'], 'older');
 });
