@@ -67,6 +67,20 @@ async function run(plane: Plane, pod: KubeObject, doctor: Doctor): Promise<void>
   });
 }
 
+/** Creates a pod that seems to run, with this log. */
+export async function showAsRunning(
+  plane: Plane,
+  metadata: KubeObject,
+  log: string,
+): Promise<void> {
+  const logs = await logsByPlane.getOrInsertComputed(plane, addNode);
+  logs.set(`${metadata.name}/main`, log);
+  const path = `/api/v1/namespaces/${metadata.namespace}/pods`;
+  const spec = { nodeName: NODE, containers: [{ name: 'main', image: 'x' }] };
+  await plane.request('POST', path, { metadata, spec });
+  await plane.request('PATCH', `${path}/${metadata.name}/status`, { status: { phase: 'Running' } });
+}
+
 async function addNode(plane: Plane): Promise<Map<string, string>> {
   const logs = new Map<string, string>();
   const { certPem, keyPem } = await (await createTestCa()).issue(NODE, ['127.0.0.1']);

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadOptions } from '../../../../../src/cli/common/access/options/load-options.ts';
 import { optionWarnings } from '../../../../../src/cli/common/access/options/rules.ts';
+import { capabilitiesOn } from '../../../../../src/cli/common/access/policy-matching.ts';
+import { parsePolicy } from '../../../../../src/cli/common/access/policy-parser.ts';
 import { writerPolicy } from '../../../../../src/cli/common/access/writer-policy.ts';
 
 const HEAD = `real-secrets: true
@@ -97,4 +99,13 @@ test('the policy has the paths that the writer sends to each version of KV', () 
   assert.deepEqual(paths('secret/data'), ['secret/data/a', 'secret/data/c', 'secret/data/b']);
   assert.deepEqual(paths('secret'), ['secret/a', 'secret/c', 'secret/data/b']);
   assert.match(policy('secret'), /role\/old\/\*" \{ capabilities = \["deny"\]/);
+  // OpenBao denies other spellings by itself, so only Vault would show that these rules are missing.
+  const can = (role: string) =>
+    capabilitiesOn(parsePolicy(policy('secret')), `auth/prod-pods/role/${role}/role-id`);
+  assert.deepEqual(['shop', 'sA_pay_ledger', 'kube-systeM', 'Old.app'].map(can), [
+    ['read'],
+    [],
+    [],
+    [],
+  ]);
 });

@@ -1,22 +1,26 @@
-/** What `apply` says about the cluster's writer. No pod runs here, so the test writes the Secrets in the writer's place. */
+/** What `apply` says about the cluster's writer. No pod runs here, so the test starts the writer as a process. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterSecret } from '../../src/shared/wire/vault-secret.ts';
-import { entryOfAccessFile } from '../../src/writer/entry-spec.ts';
-import { digestOf } from '../../src/writer/list.ts';
-import { NOTE } from '../../src/writer/note.ts';
-import { Applier } from '../support/chart/applying.ts';
-import { shared } from '../support/installation/shared.ts';
-import { startControlPlane } from '../support/real/control-plane.ts';
-import { startOpenBao } from '../support/real/openbao.ts';
-import { kvOn } from '../support/setup.ts';
+import { Applier } from '../../../support/chart/applying.ts';
+import { showAsRunning } from '../../../support/chart/doctors-kubelet.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { startOpenBao } from '../../../support/real/openbao.ts';
+import { kvOn } from '../../../support/setup.ts';
+import { until } from '../../../support/until.ts';
+import { startClusterWriter } from '../../../support/writer/cluster-writer-process.ts';
 
 const [plane, vault] = await Promise.all([shared(startControlPlane()), shared(startOpenBao())]);
 await kvOn(vault);
-await vault.request('POST', 'secret/data/shared/registry', { data: { config: '{}' } });
+const store = (data: object) => vault.request('POST', 'secret/data/shared/registry', { data });
+await store({ other: 'field' });
 
 const TEMPLATE = `\t\${HOME}: {{ (secret "secret/data/shared/registry").Data.data.config }} # 'no'\n\u2028 é`;
-const REGISTRY = { keys: { on: TEMPLATE }, constants: { pin: '0o17' }, namespaces: ['*'] };
+const REGISTRY = {
+  keys: { on: TEMPLATE, config: 'secret/shared/registry#config' },
+  constants: { pin: '0o17' },
+  namespaces: ['*'],
+};
 const FOR_SHOP = { namespaces: ['shop'], read: ['secret/shared/mail'] };
 const PREVIEWS = { name: 'previews', namespaces: ['pr-*'], folder: 'previews/web' };
 const ACCESS = {
@@ -37,14 +41,6 @@ function applies(changes: object, flags: string) {
   return user.applies(flags);
 }
 
-function write(namespace: string, spec: ClusterSecret = REGISTRY) {
-  const entry = entryOfAccessFile('registry', spec, []);
-  const note = JSON.stringify({ entry: digestOf(entry), keyCount: 0 });
-  const annotations = { ...entry.annotations, [NOTE]: note };
-  const metadata = { name: entry.name, labels: entry.labels, annotations };
-  return plane.request('POST', `/api/v1/namespaces/${namespace}/secrets`, { metadata });
-}
-
 async function frozen(changes: object): Promise<string[]> {
   const { code, output } = await applies(changes, '--skip-helm --dry-run');
   const named = output.match(/(?<=^ {2}Secret ).*/gm) ?? [];
@@ -62,16 +58,31 @@ test('a run fails while an entry is written nowhere, and its template reaches th
   assert.deepEqual(JSON.parse(data['writer.json'] ?? '').secrets, ACCESS.secrets);
 });
 
-test('a team\'s own Secret of that name is not "ready", but no failure', async () => {
-  for (const namespace of ['shop', 'pr-1']) await write(namespace);
+test("the writer's own reason is shown, and a team's Secret of that name is no failure", async () => {
   await plane.request('POST', '/api/v1/namespaces/blog/secrets', {
     metadata: { name: 'registry' },
   });
+  await using writer = await startClusterWriter(plane, vault.addr);
+  await until('the writer fails', () => writer.printed().includes('"secret":"registry"'));
+  const labels = { 'app.kubernetes.io/name': 'kubernetes-vault-writer' };
+  await showAsRunning(
+    plane,
+    { namespace: 'kubernetes-vault', name: 'writer', labels },
+    writer.printed(),
+  );
+  const unread = await applies({}, '--yes --timeout=8s');
+  assert.equal(unread.code, 1, unread.output);
+  assert.match(unread.output, /secrets.registry in pr-1, shop: .*config/);
+  await plane.request(
+    'DELETE',
+    '/api/v1/namespaces/kubernetes-vault/pods/writer?gracePeriodSeconds=0',
+  );
+
+  await store({ config: '{}' });
   const { code, output } = await applies({}, '--yes');
   assert.equal(code, 0, output);
   assert.match(output, /has not seen:\n.* in blog: another Secret has the name registry/);
   await plane.request('DELETE', '/api/v1/namespaces/blog/secrets/registry');
-  await write('blog');
   assert.match((await applies({}, '--yes')).output, /is ready in the cluster/);
 });
 
