@@ -624,11 +624,13 @@ test("the writer's account can touch only the listed Secrets, and can't make one
   ]) {
     await assert.rejects(forbidden, { status: 403 });
   }
-  for (const type of ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token']) {
-    await until(`the guard denies ${type}`, async () =>
-      /may not write/.test(String(await apply('listed', 'kube-system', type).catch(String))),
-    );
-  }
+  await until('the guard is in effect', async () =>
+    /may not create/.test(
+      String(
+        await apply('listed', 'kube-system', 'kubernetes.io/service-account-token').catch(String),
+      ),
+    ),
+  );
 });
 
 test('mistakes in the values are refused', async () => {

@@ -15,8 +15,8 @@ secrets: {}
 checkNamespaces: null
 # How often each Secret is compared with Vault. The minimum is injection.minRefresh in the kubernetes-vault chart.
 refresh: 1m
-# If any Secret is written to another namespace, install an admission policy that prevents the writer from writing a
-# service account token or a bootstrap token. Requires Kubernetes 1.30, and permission to create admission policies.
+# If any Secret is written to another namespace, install an admission policy that prevents the writer from creating a
+# service account token there. Requires Kubernetes 1.30, and permission to create admission policies.
 guard: true
 # When this chart is a subchart with an alias, its objects are named RELEASE-ALIAS-writer, and this value overrides ALIAS.
 # Set it to vault-secrets to get RELEASE-writer, which is the name without an alias.

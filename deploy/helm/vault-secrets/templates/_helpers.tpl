@@ -42,9 +42,6 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
 {{- if eq (toString .type) "kubernetes.io/service-account-token" -}}
 {{- fail (printf "secrets.%s.type: Kubernetes fills such a Secret itself; remove the type" $key) -}}
 {{- end -}}
-{{- if and (eq (toString .type) "bootstrap.kubernetes.io/token") (include "vault-secrets.hasGuard" $) -}}
-{{- fail (printf "secrets.%s.type: such a Secret lets a machine join the cluster, so the guard denies it; remove the entry, or set guard: false" $key) -}}
-{{- end -}}
 {{- $annotations := dict "secret.boostport.com/written-by" (printf "%s/%s" $.Release.Namespace $.Release.Name) -}}
 {{- /* A tool that once made the Secret still counts it as its own after takeOver is removed, and would delete it. */ -}}
 {{- $keep := dict

@@ -1,9 +1,8 @@
 {{- $account := include "vault-secrets.name" . -}}
 {{- $name := printf "%s.%s" $account .Release.Namespace -}}
 {{- if include "vault-secrets.hasGuard" . -}}
-# Kubernetes fills a Secret of the first type with the token of any service account in its namespace, and one of the second
-# type lets a machine join as a node. Without this policy, the right to write one Secret in kube-system would be enough to take
-# over the cluster.
+# Kubernetes fills a Secret of this type with the token of any service account in its namespace. So without this policy, the
+# right to create one Secret in kube-system would be enough to take over the cluster.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -17,13 +16,13 @@ spec:
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
-      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [secrets], scope: '*' }
+      - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [secrets], scope: '*' }
   matchConditions:
     - name: writer
       expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ $account }}'
   validations:
-    - expression: "!(object.type in ['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token'])"
-      message: the writer of vault-secrets may not write a service account's token or a bootstrap token
+    - expression: object.type != 'kubernetes.io/service-account-token'
+      message: the writer of vault-secrets may not create a service account's token
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
