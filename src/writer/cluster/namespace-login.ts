@@ -2,12 +2,14 @@
 import { createRole } from '../../controller/delivery/namespace-roles.ts';
 import { Secret } from '../../shared/base/secret.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
-import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
+import { isEngineError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { readRoleSetting } from '../../shared/vault/role-settings.ts';
 import { loginAppRole } from '../../shared/vault/token.ts';
 import { type RoleName, secretIdPath } from '../../shared/wire/role-name.ts';
 import { CLUSTER_WRITER } from '../../shared/wire/vault-secret.ts';
 import type { HeldLogin, Login } from './held-login.ts';
+
+const MAX_WRITE_ATTEMPTS = 3;
 
 /** The controllers' settings `namespaceRoles.mount` and `namespaceRoles.policy`. */
 export interface RoleSettings {
@@ -44,7 +46,9 @@ export async function logInAs(
   let policies = await readPolicies();
   // `apply` creates a group's role. If the controllers have just created this one, Vault refuses, which does no harm.
   if (policies === undefined && role === namespace) {
-    const refusal = await createRole(writer, policy, { kind: 'namespace', mount, name: role });
+    const refusal = await despiteConflicts(() =>
+      createRole(writer, policy, { kind: 'namespace', mount, name: role }),
+    );
     policies = refusal ? await readPolicies() : policy;
     if (policies === undefined) throw refusal;
   }
@@ -57,13 +61,29 @@ export async function logInAs(
       path: `auth/${mount}/role/${role}/role-id`,
       upToDate: true,
     }).then((answer) => new Secret(answer.object('data').text('role_id'))),
-    ask(writer, {
-      name: `create a secret_id for role ${role}`,
-      method: 'POST',
-      path: secretIdPath(mount, role),
-      body: { metadata },
-    }).then((answer) => new Secret(answer.object('data').text('secret_id'))),
+    despiteConflicts(() =>
+      ask(writer, {
+        name: `create a secret_id for role ${role}`,
+        method: 'POST',
+        path: secretIdPath(mount, role),
+        body: { metadata },
+      }),
+    ).then((answer) => new Secret(answer.object('data').text('secret_id'))),
   ]);
   const login = await loginAppRole(writer, { mount, roleId, secretId });
   return { ...login, isOutdated: async () => (await readPolicies()) !== policies };
+}
+
+/**
+ * While many roles are created, OpenBao fails about one write in twenty with HTTP 500, "transaction commit failed". That
+ * must not look like an outage to a new namespace.
+ */
+async function despiteConflicts<T>(write: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!isEngineError(error) || attempt === MAX_WRITE_ATTEMPTS) throw error;
+    }
+  }
 }

@@ -4,7 +4,10 @@ import { stoppable } from '../../../src/shared/base/clock.ts';
 import { createLog } from '../../../src/shared/base/logger.ts';
 import { Secret } from '../../../src/shared/base/secret.ts';
 import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
-import { FinalVaultError } from '../../../src/shared/vault/client/vault-error.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+} from '../../../src/shared/vault/client/vault-error.ts';
 import {
   type ClusterSecret,
   type EntrySpec,
@@ -45,6 +48,8 @@ export class ClusterWorld extends WriterWorld {
   readonly events: string[] = [];
   readonly logLines: string[] = [];
   statusWrites = 0;
+  /** How many of the next secret_ids fail in Vault's storage. */
+  conflicts = 0;
   /** The writers see no change of an object until `catchUp`. */
   isWatchStalled = false;
   readonly #writers = new Set<ClusterWriter>();
@@ -197,6 +202,10 @@ export class ClusterWorld extends WriterWorld {
   #aboutRole({ name, path }: VaultRequest): object {
     const [role = '', endpoint] = path.split('/').slice(3);
     if (endpoint === undefined) this.roles.set(role, 'own-folder');
+    if (endpoint === 'secret-id' && this.conflicts-- > 0)
+      throw new RetryableVaultError('unavailable', name, 'transaction commit failed', {
+        status: 500,
+      });
     const policies = this.roles.get(role);
     if (policies === undefined) throw new FinalVaultError('missing', name, 'HTTP 404');
     return { data: { role_id: role, secret_id: 'secret-id', token_policies: policies.split(',') } };

@@ -228,3 +228,12 @@ test("a refused login is shown as the platform's problem, and is tried once for 
   assert.match(world.messageOf('shop/s99'), /refuses the writer's login.*doctor.*role shop/);
   assert.ok(world.audit.filter((line) => line.endsWith('/secret-id')).length < 50);
 });
+
+test("a conflict in Vault's storage doesn't delay a new namespace, or give it a warning", async () => {
+  using world = await served();
+  world.conflicts = 2;
+  world.vault.kv.set('apps/billing/settings', { password: 'first-value' });
+  world.apply('billing/settings', SETTINGS);
+  await world.advanceSeconds(0);
+  assert.deepEqual(world.events.slice(1), ['billing/settings Synced']);
+});
