@@ -123,8 +123,7 @@ async function describe(
       `  the Secret of secrets.${key} in ${some.slice(0, 10).join(', ')}${some.length > 10 ? `, and ${some.length - 10} more` : ''}`;
     const secrets = pending.map((one) => `${one}/${name}`);
     const logged = errors.findLast(
-      ({ entry, secret }) =>
-        entry === key && (secrets.includes(String(secret)) || !String(secret).includes('/')),
+      ({ entry, secret }) => entry === key && secrets.includes(String(secret)),
     );
     const why =
       text(logged?.['reason']) ?? "the writer hasn't written it, and has logged no reason";

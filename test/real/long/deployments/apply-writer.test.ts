@@ -63,7 +63,7 @@ test("the writer's own reason is shown, and a team's Secret of that name is no f
     metadata: { name: 'registry' },
   });
   await using writer = await startClusterWriter(plane, vault.addr);
-  await until('the writer fails', () => writer.printed().includes('"secret":"registry"'));
+  await until('the writer fails', () => writer.printed().includes('"secret":"shop/registry"'));
   const labels = { 'app.kubernetes.io/name': 'kubernetes-vault-writer' };
   await showAsRunning(
     plane,
