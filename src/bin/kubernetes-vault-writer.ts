@@ -14,8 +14,9 @@ const variables = process.env;
 const level = LOG_LEVELS.find((name) => name === variables['LOG_LEVEL']?.toLowerCase()) ?? 'info';
 const logger = createLog(level, clock, standardOutput());
 const stopped = Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
-// With memory to spare, V8 would let garbage grow to three times the live heap.
-setFlagsFromString('--heap-growing-percent=30');
+// With memory to spare, V8 would let garbage grow to three times the live heap. The optimizing compilers would take a fifth
+// of the writer's memory, and it mostly waits for its servers.
+setFlagsFromString('--heap-growing-percent=30 --no-turbofan --no-maglev');
 try {
   const settings = loadWriterSettings(process.argv[2] ?? '/kubernetes-vault', variables);
   logger.info({ version: version(), vault: settings.vault.address }, 'starting the writer');

@@ -114,6 +114,13 @@ export class EntryKeeper {
     return values.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
   }
 
+  /** Takes the values of the entry's former version, so that a deleted Secret can be restored before this one has read Vault. */
+  inheritFrom(former: EntryKeeper): void {
+    if (former.#entry.type !== this.#entry.type) return;
+    for (const secret of this.#secrets)
+      secret.inherit(former.#secrets.find(({ name }) => name === secret.name)?.remembered);
+  }
+
   /** Frees that memory. The next refresh is then like the first one after a restart. */
   forgetValues(): void {
     for (const secret of this.#secrets) secret.forget();

@@ -141,11 +141,11 @@ export class EntryProblems {
     startedAt: number,
     previous: Failure | undefined,
   ): Failure {
-    const [reason, message] = [reasonOf(error), messageOf(error)];
+    const [reason, message] = [reasonOf(error), forLog(error)];
     const line = { secret, entry: this.#entry.key ?? this.#entry.name, reason: message };
     if (error instanceof ConflictError)
       this.#deps.log.info(line, 'retrying a Secret after a conflict');
-    else if (previous === undefined || message !== messageOf(previous.error))
+    else if (previous === undefined || message !== forLog(previous.error))
       this.#deps.log.error(line, 'could not update a Secret: leaving it unchanged');
     const time = previous?.reason === reason ? (previous.time ?? startedAt) : startedAt;
     return {
@@ -189,6 +189,20 @@ export class EntryProblems {
     const { clock, settings } = this.#deps;
     return clock.now() < at + CONTEST_REFRESHES * settings.refreshMs;
   }
+}
+
+function forLog(error: unknown): string {
+  if (!(error instanceof EntryError)) return messageOf(error);
+  const { trace, details, reason } = error;
+  if (trace.isComputed) {
+    const what = details.cause ?? reason;
+    return `${details.dataKey ?? 'from'}: ${what}; the details are left out, because the template computes a path or an argument`;
+  }
+  // Vault's words add nothing to a secret that is denied or missing.
+  const addsNothing = reason === 'secret-denied' || reason === 'secret-missing';
+  return trace.refusal && !addsNothing
+    ? `${error.message} (${trace.refusal.words})`
+    : error.message;
 }
 
 function reasonOf(error: unknown): ProblemReason {

@@ -17,14 +17,21 @@ export const NEVER_PRUNED: Texts = {
 /** With this much, one evaluation holds up the other teams for at most about a quarter of a second. */
 const BUDGET_SHARE = 1 / 8;
 
-/** For all VaultSecrets of a namespace: as much as a release of the chart vault-secrets holds. */
-export const MAX_SPEC_BYTES: number = 2 ** 20;
-/** What an object counts as at least, for the memory that it takes beside its spec. This allows 4,096 in a namespace. */
-const MIN_SPEC_BYTES = 256;
+/** For all VaultSecrets of a namespace, or of a group. */
+export const MAX_SPEC_BYTES: number = 4 * 2 ** 20;
+/** What an object counts as at least, for the memory that it takes beside its spec. This allows 8,192 of them. */
+const MIN_SPEC_BYTES = 512;
+/** A parsed template takes up to 80 times the memory of its text, and usually about ten times. */
+const TEMPLATE_WEIGHT = 8;
 
 /** What a spec counts toward `MAX_SPEC_BYTES`. */
 export function specBytesOf(spec: unknown): number {
-  return Math.max(MIN_SPEC_BYTES, JSON.stringify(spec).length);
+  let templates = 0;
+  const { length } = JSON.stringify(spec, (_, value: unknown) => {
+    if (typeof value === 'string' && value.includes('{{')) templates += value.length;
+    return value;
+  });
+  return Math.max(MIN_SPEC_BYTES, length + (TEMPLATE_WEIGHT - 1) * templates);
 }
 
 /** The owner leaves out the namespace, so that a backup can be restored into another one. */

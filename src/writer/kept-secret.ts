@@ -64,6 +64,8 @@ export class KeptSecret {
   readonly #send: (patch?: Patch) => ReturnType<Api>;
   /** The Secret when this process last saw it as a writer had left it. */
   #remembered: (Content & Pick<LiveSecret, 'uid'>) | undefined;
+  /** From the entry's former version, until this one has something to remember. */
+  #inherited: Content | undefined;
   readonly #clock: Clock;
   /** How far the API server's clock is ahead of ours. The leader compares a change with the pods' creation times. */
   #skewMs = 0;
@@ -86,11 +88,16 @@ export class KeptSecret {
 
   /** Write it only to restore a Secret that is gone. An existing one may be newer. */
   get remembered(): Content | undefined {
-    return this.#remembered;
+    return this.#remembered ?? this.#inherited;
+  }
+
+  inherit(content: Content | undefined): void {
+    this.#inherited = content;
   }
 
   forget(): void {
     this.#remembered = undefined;
+    this.#inherited = undefined;
   }
 
   /**
@@ -170,6 +177,7 @@ export class KeptSecret {
     const answer = await this.#send({ type: 'apply-patch+yaml', body });
     const applied = decodeSecret(accepted(answer, Object.values(data)));
     this.#remembered = { uid: applied.uid, data, note };
+    this.#inherited = undefined;
     const withOwnKeys = await this.#removeOtherKeys(applied, data);
     const pruned = await this.#removeOwners(await this.#removeStringDataRecords(withOwnKeys));
     this.#appliedVersion = pruned.resourceVersion;

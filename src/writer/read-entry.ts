@@ -3,7 +3,7 @@ import type { PlannedFile } from '../pod/secrets/plan/planned-file.ts';
 import { isSecretKey } from '../pod/secrets/plan/references.ts';
 import { keepDigits, type SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { caExpiryOf } from '../pod/secrets/read/ca-expiry.ts';
-import { isGenerated } from '../pod/secrets/read/lifetime.ts';
+import { isGenerated, isOwnToken } from '../pod/secrets/read/lifetime.ts';
 import { type RequestedSecret, typedPath } from '../pod/secrets/read/request.ts';
 import type { Gap } from '../pod/secrets/template/gaps.ts';
 import { isEscapedForHelm } from '../pod/secrets/template/helm-escape.ts';
@@ -30,6 +30,7 @@ const MAX_DATA_LENGTH = 2 * (4 / 3) * 2 ** 20;
 export interface ReadHooks {
   /** Replaces the reader's `load`, for a caller that restricts the paths, or has yet to log in. */
   readonly guard?: (requested: RequestedSecret) => Promise<void>;
+  /** Each source waits for it, and each evaluation of a template runs in it. */
   readonly inCpuTurn?: InCpuTurn;
 }
 
@@ -58,6 +59,7 @@ export async function readEntry(
 ): Promise<{ content: Content; flaws: Flaw[] }> {
   const data = new Map<string, string>();
   const issued = new Set<string>();
+  const withToken = new Set<string>();
   /** By key, because a later source can override a null. */
   const nulls = new Map<string, Flaw>();
   let length = 0;
@@ -74,13 +76,18 @@ export async function readEntry(
   const flaws: Flaw[] = [];
   let isMixed = false;
   for (const source of sources) {
+    // Thousands of sources can use one large answer, and nothing else would let another team's work run in between.
+    await deps.inCpuTurn?.(() => {});
     const trace: Trace = {};
     const { values, answers, gaps } = await render(
       { ...deps, load: tracedLoad(deps, source, kept !== undefined, trace) },
       entry,
       source,
+      trace,
     ).catch((error: unknown) => Promise.reject(inSource(error, source.key, trace)));
-    const own = answers.filter(isGenerated);
+    // The writer's own token ends with its login, so the next one must replace it.
+    const own = answers.filter((answer) => isGenerated(answer) && !isOwnToken(answer));
+    if (answers.some(isOwnToken)) for (const [key] of values) withToken.add(key);
     generated.push(...own);
     isMixed ||= own.length > 0 && own.length < answers.length;
     for (const [key, value, isNull] of values) {
@@ -94,7 +101,9 @@ export async function readEntry(
     const keys = values.map(([key]) => key);
     flaws.push(...gaps.map((gap) => flawOfGap(gap, source.key, keys)));
   }
-  for (const key of kept?.note.issued ?? []) set(key, kept?.data[key] ?? '', true);
+  // A note of 2.0.0 lists such a key as issued.
+  const keptKeys = kept?.note.issued.filter((key) => !withToken.has(key)) ?? [];
+  for (const key of keptKeys) set(key, kept?.data[key] ?? '', true);
   for (const [key, value] of Object.entries(entry.constants)) set(key, toBase64(value), false);
   const secretData = Object.fromEntries(data);
   requireKeyPair(entry, secretData);
@@ -143,8 +152,10 @@ function tracedLoad(
 async function render(
   { load, ...deps }: ReadDeps & { readonly load: Load },
   entry: Entry,
-  { key, file }: Source,
+  source: Source,
+  trace: Trace,
 ): Promise<Rendered> {
+  const { key, file } = source;
   const gaps: Gap[] = [];
   let isNull = false;
   const onNull = () => {
@@ -155,6 +166,8 @@ async function render(
     (error: unknown) => (error instanceof WouldIssueError ? [] : Promise.reject(error)),
   );
   if (output === undefined) return { values: [], answers: [], gaps };
+  // Another source may have loaded the answer.
+  if (output.sources.some(({ request }) => !isSpelledOut(request, source))) trace.isComputed = true;
   const answers = answersIn([output]);
   answers.forEach(requireLasting);
   for (const used of output.sources) requireIntact(used, deps.kvVersions);

@@ -1,27 +1,28 @@
 /** Keeps the Secrets of one entry under `secrets` in the access file, in however many namespaces it stands for. */
+import type { Cancel } from '../../shared/base/clock.ts';
 import { concurrencyLimit } from '../../shared/base/concurrency-limit.ts';
+import { fieldsIn } from '../../shared/base/json.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { ClusterSecret } from '../../shared/wire/vault-secret.ts';
 import { unusable } from '../entry-error.ts';
 import { EntryKeeper, type KeeperDeps, type Outcome } from '../entry-keeper.ts';
 import { entryOfAccessFile } from '../entry-spec.ts';
-import type { Urgency } from './deps.ts';
+import type { WorkDeps } from './deps.ts';
 import type { HeldLogin } from './held-login.ts';
 import { Readings } from './reading.ts';
-import { RefreshLoop } from './refresh-loop.ts';
-import type { TenantDeps } from './tenant.ts';
 
 /** More than one, so that a namespace whose admission webhook hangs doesn't hold up the others. */
 const MAX_RUNNING = 8;
 
-export interface ClusterSecretDeps extends TenantDeps, Pick<KeeperDeps, 'isReplaced'> {
+export interface ClusterSecretDeps extends WorkDeps, Pick<KeeperDeps, 'isReplaced'> {
   readonly own: HeldLogin;
   readonly ownRole: string;
 }
 
 /**
  * Each namespace has a keeper of its own. A team can edit its copy and that copy's note, and with one keeper for all,
- * that would decide what the other teams get.
+ * that would decide what the other teams get. The keepers are refreshed in rounds, which don't wait for each other: a
+ * regular one for all of them, one for new namespaces, and one for those that another round has left undone.
  */
 export class KeptClusterSecret {
   readonly spec: ClusterSecret;
@@ -29,95 +30,113 @@ export class KeptClusterSecret {
   readonly keepers = new Map<string, EntryKeeper>();
   readonly #deps: ClusterSecretDeps;
   readonly #key: string;
-  readonly #loop: RefreshLoop;
   readonly #readings: Readings;
-  /** The keepers that are new or failing, and so don't wait for the next regular refresh. */
-  readonly #pending = new Set<EntryKeeper>();
-  #regularAt = -Infinity;
+  readonly #busy = new Set<EntryKeeper>();
+  /** A secret with a lease is refused, and never read again, because each read could create a database user. */
+  readonly #leased = new Map<string, Promise<string>>();
+  readonly #added: string[] = [];
+  #regular: { readonly at: number; readonly cancel: Cancel } | undefined;
 
   constructor(deps: ClusterSecretDeps, key: string, spec: ClusterSecret) {
     this.spec = spec;
     this.#deps = deps;
     this.#key = key;
     this.#readings = new Readings(deps, deps.own, { vault: deps.vault, role: deps.ownRole });
-    this.#loop = new RefreshLoop(deps.clock, this);
+    this.#planRegular(Infinity);
   }
 
   add(namespace: string): void {
     if (this.keepers.has(namespace)) return;
+    const { clock, vaultAddress } = this.#deps;
     const entry = entryOfAccessFile(this.#key, this.spec, [namespace]);
-    const environment = { POD_NAMESPACE: namespace, VAULT_ADDR: this.#deps.vaultAddress };
-    const keeper = new EntryKeeper({ ...this.#deps, environment }, entry, undefined);
-    this.keepers.set(namespace, keeper);
-    this.#pending.add(keeper);
-    this.#loop.start('urgent');
+    const environment = { POD_NAMESPACE: namespace, VAULT_ADDR: vaultAddress };
+    this.keepers.set(namespace, new EntryKeeper({ ...this.#deps, environment }, entry, undefined));
+    // The namespaces that arrive together share a round.
+    if (this.#added.push(namespace) === 1)
+      clock.callAt(clock.now(), () => this.#start(this.#added.splice(0)));
   }
 
   remove(namespace: string): void {
-    const keeper = this.keepers.get(namespace);
-    if (keeper) this.#pending.delete(keeper);
     this.keepers.delete(namespace);
   }
 
-  stop(): Promise<void> {
-    return this.#loop.stop();
-  }
-
-  inTurn(urgency: Urgency, work: () => Promise<void>): Promise<void> {
-    return this.#deps.schedules[urgency].inTurn(work, this.#deps.signal);
-  }
-
-  async refresh(): Promise<number> {
-    const { clock, log, schedules } = this.#deps;
-    const startedAt = clock.now();
-    const isRegular = startedAt >= this.#regularAt;
-    const keepers = [...(isRegular ? this.keepers.values() : this.#pending)];
-    const outcomes = await this.#refreshAll(keepers).catch((error: unknown): Outcome[] => {
-      log.error({ entry: this.#key, error }, 'could not refresh an entry of the access file');
-      return [];
+  /** @param dueAt when a value must be replaced, which can be before the end of the interval */
+  #planRegular(dueAt: number): void {
+    const { clock, schedules } = this.#deps;
+    const at = schedules.routine.nextAt({ startedAt: clock.now(), dueAt, failures: 0 });
+    if (this.#regular && this.#regular.at <= at) return;
+    this.#regular?.cancel();
+    const cancel = clock.callAt(at, () => {
+      this.#regular = undefined;
+      if (this.#deps.signal.aborted) return;
+      this.#planRegular(Infinity);
+      this.#start([...this.keepers.keys()]);
     });
-    const dueAt = outcomes.reduce((first, one) => Math.min(first, one.dueAt), Infinity);
-    if (isRegular) this.#regularAt = schedules.routine.nextAt({ startedAt, dueAt, failures: 0 });
-    const failures = outcomes.reduce(
-      (least, one) => Math.min(least, one.failures || least),
-      Infinity,
+    this.#regular = { at, cancel };
+  }
+
+  #start(namespaces: readonly string[]): void {
+    const keepers = [...new Set(namespaces)]
+      .flatMap((namespace) => this.keepers.get(namespace) ?? [])
+      .filter((keeper) => !this.#busy.has(keeper));
+    if (keepers.length === 0 || this.#deps.signal.aborted) return;
+    this.#round(keepers).then(
+      (outcomes) => this.#planAfter(outcomes),
+      (error: unknown) => {
+        for (const keeper of keepers) this.#busy.delete(keeper);
+        this.#deps.log.error(
+          { entry: this.#key, error },
+          'could not refresh an entry of the access file',
+        );
+      },
     );
-    if (failures === Infinity) return this.#regularAt;
-    return Math.min(this.#regularAt, schedules.routine.nextAt({ startedAt, dueAt, failures }));
+  }
+
+  #planAfter(outcomes: readonly (readonly [EntryKeeper, Outcome])[]): void {
+    const { clock, schedules } = this.#deps;
+    const dueAt = outcomes.reduce((first, [, one]) => Math.min(first, one.dueAt), Infinity);
+    if (dueAt < Infinity) this.#planRegular(dueAt);
+    const undone = outcomes
+      .filter(([, { failures }]) => failures > 0)
+      .sort(([, a], [, b]) => a.failures - b.failures);
+    if (undone[0] === undefined) return;
+    const retryAt = schedules.routine.nextAt(undone[0][1]);
+    if (retryAt < (this.#regular?.at ?? 0))
+      clock.callAt(retryAt, () => this.#start(undone.flatMap(([{ namespaces }]) => namespaces)));
   }
 
   /** Gets all Secrets first, so that one answer from Vault is newer than each of them. */
-  async #refreshAll(keepers: readonly EntryKeeper[]): Promise<Outcome[]> {
+  async #round(keepers: readonly EntryKeeper[]): Promise<(readonly [EntryKeeper, Outcome])[]> {
+    for (const keeper of keepers) this.#busy.add(keeper);
     const inTurn = concurrencyLimit(MAX_RUNNING);
     const begun = await Promise.all(
       keepers.map(async (keeper) => [keeper, await inTurn(() => keeper.beginRefresh())] as const),
     );
-    const vault = askingOnce(this.#deps.vault);
+    const vault = this.#askingOnce();
     return await Promise.all(
       begun.map(async ([keeper, finish]) => {
         const outcome = await inTurn(() => finish(this.#readings.create(vault)));
-        if (outcome.failures === 0) this.#pending.delete(keeper);
-        else if (this.keepers.get(keeper.namespaces[0] ?? '') === keeper) this.#pending.add(keeper);
-        return outcome;
+        this.#busy.delete(keeper);
+        return [keeper, outcome] as const;
       }),
     );
   }
-}
 
-/** Returns a client that repeats Vault's first answer to each request. It never shows or uses the writer's own rights to log in. */
-function askingOnce(vault: VaultClient): VaultClient {
-  const answers = new Map<string, Promise<string>>();
-  return {
-    ...vault,
-    async send(request, options) {
+  /** Returns a client that repeats Vault's first answer to each request. It keeps the entry from the writer's rights to log in. */
+  #askingOnce(): VaultClient {
+    const { vault } = this.#deps;
+    const answers = new Map(this.#leased);
+    const send: VaultClient['send'] = async (request, options) => {
       const { method, path, query = '' } = request;
-      if (method !== 'GET' || path.startsWith('auth/')) {
-        const text = 'an entry of the access file can only read a stored secret';
-        throw unusable('not-for-all', text);
-      }
-      return await answers.getOrInsertComputed(`${path}?${query}`, () =>
-        vault.send(request, options),
-      );
-    },
-  };
+      if (method !== 'GET' || path.startsWith('auth/'))
+        throw unusable('not-for-all', 'an entry of the access file can only read a stored secret');
+      const key = `${path}?${query}`;
+      return await answers.getOrInsertComputed(key, async () => {
+        const answer = await vault.send(request, options);
+        if (fieldsIn(answer)['lease_id']) this.#leased.set(key, Promise.resolve(answer));
+        return answer;
+      });
+    };
+    return { ...vault, send };
+  }
 }

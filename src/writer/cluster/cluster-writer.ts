@@ -1,5 +1,6 @@
 /** The one writer of a cluster. It turns the VaultSecrets of all teams, and the access file's `secrets`, into real Secrets. */
 import { currentProblems, problemsBySecret } from '../../pod/base/problems.ts';
+import { waitAtMost } from '../../shared/base/background.ts';
 import { type Access, accessOf } from '../../shared/wire/access.ts';
 import type { Expiry } from '../../shared/wire/expiry.ts';
 import type { ProblemsBySecret } from '../../shared/wire/failing-secrets.ts';
@@ -8,13 +9,13 @@ import type { EntryKeeper, KeeperDeps } from '../entry-keeper.ts';
 import type { EntryProblem } from '../entry-problems.ts';
 import { Schedule } from '../schedule.ts';
 import { KeptClusterSecret } from './cluster-secret.ts';
-import { CpuShare } from './cpu-share.ts';
-import type { ClusterDeps } from './deps.ts';
+import type { ClusterDeps, WorkDeps } from './deps.ts';
 import type { HeldLogin } from './held-login.ts';
 import { KeptObject } from './kept-object.ts';
 import { asWriter } from './namespace-login.ts';
 import type { WatchedObject } from './objects-api.ts';
-import { Tenant, type TenantDeps } from './tenant.ts';
+import { Team } from './team.ts';
+import { Tenant } from './tenant.ts';
 
 export interface ClusterWriterDeps extends ClusterDeps, Pick<KeeperDeps, 'isReplaced'> {
   readonly own: HeldLogin;
@@ -25,6 +26,9 @@ export interface ClusterWriterDeps extends ClusterDeps, Pick<KeeperDeps, 'isRepl
   readonly secrets: Readonly<Record<string, ClusterSecret>>;
 }
 
+/** Well within the pod's grace period. A token that isn't revoked by then expires within a day. */
+const STOP_MS = 5_000;
+
 interface Namespace {
   readonly tenant: Tenant;
   /** By UID. */
@@ -32,11 +36,11 @@ interface Namespace {
 }
 
 export class ClusterWriter implements AsyncDisposable {
-  readonly #deps: ClusterWriterDeps & TenantDeps;
+  readonly #deps: ClusterWriterDeps & WorkDeps;
   readonly #stop = new AbortController();
   readonly #namespaces = new Map<string, Namespace>();
   /** By the name of a group. */
-  readonly #cpuOfGroups = new Map<string, CpuShare>();
+  readonly #groups = new Map<string, Team>();
   readonly #clusterSecrets: readonly KeptClusterSecret[];
   #objectCount = 0;
 
@@ -75,6 +79,7 @@ export class ClusterWriter implements AsyncDisposable {
     const stopped = kept.stop();
     if (objects.size > 0) return;
     this.#namespaces.delete(namespace);
+    // A preview must leave no token behind.
     void stopped.then(() => tenant.logOut());
   }
 
@@ -106,10 +111,15 @@ export class ClusterWriter implements AsyncDisposable {
     };
   }
 
-  /** The tokens stay valid, because an entry can put its token into a Secret, and the next writer needs time to replace it. */
+  /** A token that a Secret holds stays valid, because the next writer needs time to replace it. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
-    await Promise.all([...this.#objects(), ...this.#clusterSecrets].map((kept) => kept.stop()));
+    const logOut = async ({ tenant, objects }: Namespace) => {
+      await Promise.all(objects.values().map((kept) => kept.stop()));
+      if (!tenant.hasSharedToken) await tenant.logOut();
+    };
+    const all = Promise.all(this.#namespaces.values().map(logOut));
+    await waitAtMost(this.#deps.clock, STOP_MS, all, new AbortController().signal);
   }
 
   #objects(): KeptObject[] {
@@ -117,13 +127,11 @@ export class ClusterWriter implements AsyncDisposable {
   }
 
   #newTenant(namespace: string): Tenant {
-    const { access, isServed, clock } = this.#deps;
+    const { access, isServed } = this.#deps;
     const own = isServed(namespace) ? accessOf(access, { namespace }) : undefined;
-    const newShare = () => new CpuShare(clock);
-    const cpu = own?.group
-      ? this.#cpuOfGroups.getOrInsertComputed(own.group.name, newShare)
-      : newShare();
-    return new Tenant(this.#deps, namespace, own, cpu);
+    const newTeam = () => new Team(this.#deps);
+    const team = own?.group ? this.#groups.getOrInsertComputed(own.group.name, newTeam) : newTeam();
+    return new Tenant(this.#deps, team, namespace, own);
   }
 }
 

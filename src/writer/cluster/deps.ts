@@ -1,6 +1,7 @@
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { Api } from '../api.ts';
 import type { WriterDeps } from '../deps.ts';
+import type { Schedule } from '../schedule.ts';
 import type { RoleSettings } from './namespace-login.ts';
 import type { ObjectsApi } from './objects-api.ts';
 
@@ -17,3 +18,12 @@ export interface ClusterDeps extends Omit<WriterDeps, 'environment'> {
 
 /** Work that someone is waiting for has queues of its own, so that it never waits for the regular refreshes. */
 export type Urgency = 'routine' | 'urgent';
+
+/** What the writer adds for its own parts. */
+export interface WorkDeps extends ClusterDeps {
+  readonly schedules: Readonly<Record<Urgency, Schedule>>;
+  /** Has the writer's own token. */
+  readonly writer: VaultClient;
+  /** Aborts when the writer stops. */
+  readonly signal: AbortSignal;
+}

@@ -25,7 +25,7 @@ interface Work {
   readonly generation: number;
   readonly secret: string;
   readonly keeper: EntryKeeper;
-  /** Kept only while it has something to remember: an issued value, or which errors it has logged. */
+  /** Kept only while it has something to remember: an issued value, or when it has last looked for a missing secret's engine. */
   reading?: LimitedReading | undefined;
 }
 
@@ -67,17 +67,19 @@ export class KeptObject {
     const isChanged =
       watched.generation !== before.generation || wasAdmitted !== (this.#spec !== undefined);
     if (isChanged || isRequested) this.#loop.start('urgent');
+    // During an upgrade, the old writer may still serve the object, and overwrite the refusal.
+    else if (this.#spec === undefined) this.#loop.start('routine');
   }
 
   /** The Secret stays as it is. */
   async stop(): Promise<void> {
-    this.#tenant.specs.exchange(this.#specBytes, 0);
+    this.#tenant.team.specs.exchange(this.#specBytes, 0);
     await this.#loop.stop();
-    this.#tenant.remembered.exchange(this.#rememberedBytes, 0);
+    this.#tenant.team.remembered.exchange(this.#rememberedBytes, 0);
   }
 
   inTurn(urgency: Urgency, work: () => Promise<void>): Promise<void> {
-    return this.#tenant.inTurn(urgency, work);
+    return this.#tenant.team.inTurn(urgency, work);
   }
 
   async refresh(): Promise<number> {
@@ -94,20 +96,21 @@ export class KeptObject {
   }
 
   #admit({ spec, isDeleted: _isDeleted, ...object }: WatchedObject): ObjectState {
-    const { isServed, specs } = this.#tenant;
+    const { isServed, team } = this.#tenant;
     const bytes = isServed ? specBytesOf(spec) : 0;
-    this.#specBytes = specs.exchange(this.#specBytes, bytes);
+    this.#specBytes = team.specs.exchange(this.#specBytes, bytes);
     this.#spec = this.#specBytes > 0 ? spec : undefined;
     return object;
   }
 
   async #sync(object: ObjectState, spec: EntrySpec): Promise<number> {
-    const { deps, cpu, remembered, retries } = this.#tenant;
+    const { deps, team } = this.#tenant;
+    const { cpu, remembered, retries } = team;
     if (this.#work?.generation !== object.generation)
       this.#work = await cpu.inTurn(() => this.#newWork(object, spec));
     const work = this.#work;
     const { secret, keeper, reading = this.#tenant.newReading() } = work;
-    reading.restartCount();
+    await reading.begin();
     const outcome = await keeper.refresh(reading);
     work.reading = outcome.failures > 0 || reading.reader.answers.size > 0 ? reading : undefined;
     this.#rememberedBytes = remembered.exchange(this.#rememberedBytes, keeper.rememberedBytes);
@@ -127,18 +130,16 @@ export class KeptObject {
     const entry = entryOfObject(object.namespace, object.name, spec);
     const isReplaced = () => objects.isReplaced(object);
     const keeperDeps = { clock, random, log, settings, api, environment, isReplaced };
-    return {
-      generation: object.generation,
-      secret: entry.name,
-      keeper: new EntryKeeper(keeperDeps, entry, folder),
-    };
+    const keeper = new EntryKeeper(keeperDeps, entry, folder);
+    if (this.#work) keeper.inheritFrom(this.#work.keeper);
+    return { generation: object.generation, secret: entry.name, keeper };
   }
 
   async #refuse(object: ObjectState): Promise<number> {
-    const { deps, isServed, remembered } = this.#tenant;
+    const { deps, isServed, team } = this.#tenant;
     const { clock, ownNamespace } = deps;
     this.#work = undefined;
-    this.#rememberedBytes = remembered.exchange(this.#rememberedBytes, 0);
+    this.#rememberedBytes = team.remembered.exchange(this.#rememberedBytes, 0);
     if (!isServed) {
       if ((object.status.writer ?? ownNamespace) !== ownNamespace) return Infinity;
       if (clock.now() < this.#seenAt + OTHER_WRITER_MS) return this.#seenAt + OTHER_WRITER_MS;

@@ -66,7 +66,7 @@ export function vaultSecrets(client: KubeClient): Collection<WatchedObject, Vaul
     path: `/apis/${apiVersion}/${plural}`,
     selectors: {},
     decode: decodeObject,
-    // A spec that is cut would give a wrong Secret. `Tenant` limits what is kept.
+    // A spec that is cut would give a wrong Secret. `Team` limits what is kept.
     isUnbounded: true,
     rbacRule: `a ClusterRole with {apiGroups: [secret.boostport.com], resources: [${plural}], verbs: [list, watch]}`,
     listDeadlineMs: 60_000,

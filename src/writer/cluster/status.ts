@@ -27,7 +27,7 @@ export const NAMESPACE_NOT_SERVED: Readiness = {
 export const OVER_NAMESPACE_LIMIT: Readiness = {
   status: 'False',
   reason: 'OverNamespaceLimit',
-  message: `The specs of this namespace's VaultSecrets exceed ${MAX_SPEC_BYTES / 2 ** 20} MiB in total, so the Secret is not written. Delete some of them, or store large constants in Vault. The writer tries again within ten minutes.`,
+  message: `The VaultSecrets of this namespace, or of its group, exceed ${MAX_SPEC_BYTES / 2 ** 20} MiB in total, with templates counted eight times, so the Secret is not written. Delete some of them, or store large constants in Vault. The writer tries again within ten minutes.`,
 };
 
 export const INTERNAL_ERROR: Readiness = {

@@ -1,6 +1,6 @@
 /** The cluster's writer on virtual time. Its Vault lets each role read its own folder, and what `grants` adds. */
 
-import { stoppable } from '../../../src/shared/base/clock.ts';
+import { type Clock, stoppable } from '../../../src/shared/base/clock.ts';
 import { createLog } from '../../../src/shared/base/logger.ts';
 import { Secret } from '../../../src/shared/base/secret.ts';
 import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
@@ -31,6 +31,7 @@ const PREVIEWS = {
 interface Options {
   readonly secrets?: Record<string, ClusterSecret>;
   readonly ownNamespace?: string;
+  readonly clock?: Clock;
   readonly isServed?: (namespace: string) => boolean;
 }
 

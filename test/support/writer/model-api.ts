@@ -51,6 +51,8 @@ export class ModelApi {
   readonly full = new Set<string>();
   /** The namespaces in which the writer has no Role. */
   readonly forbidden = new Set<string>();
+  /** The namespaces in which a write never gets an answer. */
+  readonly hanging = new Set<string>();
   onChange: (name: string, secret: StoredSecret) => void = () => {};
   readonly #servedLists = new Map<string, { list: string | undefined; version: number }>();
   #version = 1;
@@ -60,6 +62,7 @@ export class ModelApi {
     const key = `${namespace}/${name}`;
     if (kind === 'configmaps') return this.#getList(key, only === undefined);
     if (this.forbidden.has(namespace)) return failure(403);
+    if (patch && this.hanging.has(namespace)) await new Promise(() => {});
     if (patch && !this.secrets.has(key) && this.full.has(namespace)) return failure(403);
     return (patch && this.#patch(key, patch)) ?? this.#get(key);
   };

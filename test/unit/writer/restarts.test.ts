@@ -226,3 +226,13 @@ for (const [what, ofCa, ofLeaf, problems] of [
     assert.deepEqual([await pod.problems(), world.certificatesIssued], [problems, 1]);
   });
 }
+
+test("a new writer replaces its predecessor's token in a Secret", async () => {
+  using world = new WriterWorld();
+  const pod = await world.start({ own: { keys: { token: 'auth/token/lookup-self#id' } } });
+  pod.kill();
+  world.vault.revokeAll('tokens');
+  world.newPod();
+  await world.advanceSeconds(0);
+  assert.deepEqual([world.valuesOf('own')?.['token']], world.vault.validTokens());
+});

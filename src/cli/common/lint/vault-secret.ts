@@ -192,6 +192,6 @@ function overSizeLimit({ original, namespace, scope, locate }: WrittenPod): Find
     return { total: byName.values().reduce((a, b) => a + b, 0), largest: first?.[0] };
   });
   if (total <= MAX_SPEC_BYTES || largest !== original.metadata?.name) return [];
-  const message = `the specs of the VaultSecrets in ${namespace} count as ${Math.ceil(total / 1024)} KiB, and the writer accepts ${MAX_SPEC_BYTES / 1024} KiB for a namespace: use fewer objects, or store long texts in Vault. This object is the largest`;
+  const message = `the specs of the VaultSecrets in ${namespace} count as ${Math.ceil(total / 1024)} KiB, and the writer accepts ${MAX_SPEC_BYTES / 1024} KiB for a namespace, in which a template counts eight times: use fewer objects, or store long texts in Vault. This object is the largest`;
   return [mistake('size-limit', message, locate.field(['spec']))];
 }

@@ -136,12 +136,12 @@ test('a Secret has only one VaultSecret or entry', () => {
   );
 });
 
-test("a namespace's specs may take 1 MiB together", () => {
+test("a namespace's specs may take 4 MiB together", () => {
   const withText = (name: string, length: number) =>
     vaultSecretWith({ constants: { text: 'a'.repeat(length) } }, name);
-  const large = withText('large', 600_000);
-  assert.equal(findingsIn([large, withText('small', 400_000)]), '');
-  assert.match(findingsIn([large, withText('small', 500_000)]), /^5 mistake size-limit: .*$/);
+  const large = withText('large', 2_400_000);
+  assert.equal(findingsIn([large, withText('small', 1_600_000)]), '');
+  assert.match(findingsIn([large, withText('small', 2_000_000)]), /^5 mistake size-limit: .*$/);
 });
 
 test('a workload gets a warning only for a required key that its Secret cannot have', () => {

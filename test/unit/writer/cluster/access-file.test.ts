@@ -76,3 +76,18 @@ test("an entry can't put the writer's own token or a role_id into the teams' Sec
   assert.deepEqual(namespacesIn(world), []);
   assert.equal(world.writer.report().expiry.problems?.[0]?.entry?.cause, 'not-for-all');
 });
+
+test('a secret with a lease is refused, and creates no further database users', async () => {
+  using world = await served({ from: 'database/creds/app', namespaces: ['*'] }, ({ grants }) =>
+    grants.set('writer', ['database/']),
+  );
+  await world.advanceSeconds(600);
+  assert.deepEqual([namespacesIn(world), world.vault.leases.size], [[], 1]);
+});
+
+test("a namespace whose writes hang doesn't delay a new one", async () => {
+  using world = await served(REGISTRY, ({ api }) => api.hanging.add('billing'));
+  world.addNamespace('pr-2');
+  await world.advanceSeconds(0);
+  assert.deepEqual(namespacesIn(world), ['pr-1', 'pr-2', 'shop']);
+});

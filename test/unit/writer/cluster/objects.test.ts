@@ -237,3 +237,47 @@ test("a conflict in Vault's storage doesn't delay a new namespace, or give it a 
   await world.advanceSeconds(0);
   assert.deepEqual(world.events.slice(1), ['billing/settings Synced']);
 });
+
+test('a computed path stays out of the status and the log, also if another key has read it', async () => {
+  using world = await served();
+  world.vault.kv.set('apps/shop/first-value', { present: 'x' });
+  const reading = (field: string, folder = './') =>
+    `{{ with secret "./settings" }}{{ with secret (print "${folder}" .Data.data.password) }}{{ .Data.data.${field} }}{{ end }}{{ end }}`;
+  world.apply('shop/cached', { keys: { a: reading('present'), b: reading('absent') } });
+  world.vault.failing.add('secret/data/apps/shop/down/first-value');
+  world.apply('shop/failing', { keys: { a: reading('present', './down/') } });
+  await world.advanceSeconds(10);
+  assert.deepEqual(
+    ['cached', 'failing'].map((name) => world.stateOf(`shop/${name}`)),
+    ['False EntryUnusable', 'False VaultUnavailable'],
+  );
+  assert.doesNotMatch(JSON.stringify([[...world.objects.values()], world.logLines]), /first-value/);
+});
+
+test("a Secret with the namespace's token follows a revocation, and a writer that stops leaves only that token valid", async () => {
+  using world = await served();
+  const token = () => world.dataOf('billing/token')?.['token'] ?? '';
+  world.apply('billing/token', { keys: { token: 'auth/token/lookup-self#id' } });
+  await world.advanceSeconds(0);
+  world.vault.revokeAll('tokens');
+  await world.advanceSeconds(120);
+  assert.ok(world.vault.validTokens().includes(token()));
+  await world.writer[Symbol.asyncDispose]();
+  assert.deepEqual(world.loggedIn(), ['billing']);
+});
+
+test('a Secret is restored in an outage although its spec has changed meanwhile', async () => {
+  using world = await served();
+  world.vault.isAway = true;
+  world.apply('shop/settings', { ...SETTINGS, labels: { new: 'yes' } });
+  await world.advanceSeconds(1);
+  world.api.secrets.delete('shop/settings');
+  await world.advanceSeconds(60);
+  assert.deepEqual(
+    [world.dataOf('shop/settings'), world.stateOf('shop/settings')],
+    [{ password: 'first-value' }, 'False VaultUnavailable'],
+  );
+  world.vault.isAway = false;
+  await world.advanceSeconds(60);
+  assert.equal(world.stateOf('shop/settings'), 'True Synced');
+});

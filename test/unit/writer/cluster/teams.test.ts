@@ -102,7 +102,7 @@ test("what would fill the writer's memory or thread is refused for that object a
     ],
     reads: [{ keys: numbered(6, (index) => `./large${index}#small`) }, /more than 4 MiB/],
     copies: [{ keys: numbered(1_000, () => './large0#large') }, /limit of 1 MiB/],
-    spec: [{ constants: numbered(11, () => 'x'.repeat(100_000)) }, /exceed 1 MiB in total/],
+    spec: [{ keys: { a: '{{1}}'.repeat(110_000) } }, /exceed 4 MiB in total/],
   } as const;
   for (const [name, [spec]] of Object.entries(cases)) world.apply(`shop/${name}`, spec);
   world.apply('shop/own', SETTINGS);
@@ -144,4 +144,39 @@ test('slow templates get a fifth of the thread, however many of them wait', asyn
     });
   await clock.advanceAsync(80_000);
   assert.ok(Math.abs(busyMs / (80_000 + busyMs) - 0.2) < 0.02, String(busyMs));
+});
+
+test("a group's many namespaces delay another team no more than one namespace does", async () => {
+  using world = await twoTeams();
+  for (let index = 0; index < 1_000; index += 1)
+    world.apply(`pr-${index % 200}/s${index}`, SETTINGS);
+  world.apply('billing/new', SETTINGS);
+  await world.advanceSeconds(0.2);
+  assert.equal(world.stateOf('billing/new'), 'True Synced');
+});
+
+test("an entry whose many sources use one large answer takes turns with other teams' work", async () => {
+  using world = await twoTeams();
+  // Each look at the clock stands for a millisecond of work.
+  let busyMs = 0;
+  const now = () => world.clock.now() + ++busyMs;
+  const callAt = (at: number, run: () => void) => world.clock.callAt(at - busyMs, run);
+  world.writer.kill();
+  await world.startWriter({ clock: { ...world.clock, now, callAt } });
+  world.apply('shop/heavy', { from: Array<string>(2_000).fill('./settings') });
+  await world.advanceSeconds(0);
+  assert.equal(world.stateOf('shop/heavy'), undefined);
+  assert.ok(busyMs < 2_000, String(busyMs));
+  await world.advanceSeconds(40);
+  assert.equal(world.stateOf('shop/heavy'), 'True Synced');
+});
+
+test("an old writer that still serves a namespace during an upgrade doesn't leave its objects ready", async () => {
+  using world = await twoTeams();
+  world.apply('shop/own', SETTINGS);
+  await world.startWriter({ isServed: () => false });
+  await world.advanceSeconds(70);
+  world.writer.kill();
+  await world.advanceSeconds(10);
+  assert.equal(world.stateOf('shop/own'), 'False NamespaceNotServed');
 });

@@ -1,5 +1,10 @@
 /** The rules for the access file's `secrets`. The writer reads such an entry once for all namespaces, with its own token. */
-import { isRelative, needsArguments, requestFor } from '../../../../pod/secrets/read/request.ts';
+import {
+  isRelative,
+  looksLikeAction,
+  needsArguments,
+  requestFor,
+} from '../../../../pod/secrets/read/request.ts';
 import { type ConfigPath, type Flaw, safeToQuote } from '../../../../shared/config/problem.ts';
 import { accessOf, allPaths, groupOf } from '../../../../shared/wire/access.ts';
 import { covers, isGrantable, prefixCovers } from '../../../../shared/wire/grant.ts';
@@ -126,6 +131,12 @@ function readFlaw(options: SetupOptions, { path, hasArguments }: SourceRead): Fl
     return {
       message: `${quoted} takes arguments, as for issuing a certificate, and the writer only reads for this entry`,
       remedy: 'give each namespace a VaultSecret, and grant it that path under `write`',
+    };
+  }
+  if (!splitKvPath(options, path) && !path.includes('/data/') && looksLikeAction(path)) {
+    return {
+      message: `${quoted} creates a credential with a lease, which a Secret would outlast`,
+      remedy: 'use a static role, or store the value in a KV secret',
     };
   }
   if (isGrantable(path)) return undefined;
