@@ -110,7 +110,9 @@ test('it gets no role of the system, the controllers, a service account or the d
     '_doctor',
   ];
   const spellings = (name: string) =>
-    name.split('').map((letter, at) => name.slice(0, at) + letter.toUpperCase() + name.slice(at + 1));
+    name
+      .split('')
+      .map((letter, at) => name.slice(0, at) + letter.toUpperCase() + name.slice(at + 1));
   for (const role of new Set(closed.flatMap((name) => [name, ...spellings(name)]))) {
     const path = prod.rolePath(role);
     await assert.rejects(prod.send(writer, 'POST', path, SHAPE), DENIED, role);
