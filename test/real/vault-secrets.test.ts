@@ -75,7 +75,7 @@ function becomes(id: string, reason: string): Promise<string> {
   });
 }
 
-function secret(id: string): Promise<KubeObject | undefined> {
+function secret(id: string): Promise<KubeObject> {
   const path = `/api/v1/namespaces/${id.replace('/', '/secrets/')}`;
   return plane.request<KubeObject>('GET', path).catch(() => undefined);
 }

@@ -17,7 +17,7 @@ async function served(registry: ClusterSecret = REGISTRY, prepare = (_world: Clu
 }
 
 const namespacesIn = (world: ClusterWorld) =>
-  [...world.api.secrets.keys()].map((id) => id.split('/')[0]).sort();
+  [...world.api.secrets.keys()].map((id) => id.split('/')[0] ?? '').sort();
 const readsIn = (world: ClusterWorld) => world.audit.filter((line) => line.includes('secret/data'));
 
 test("every served namespace gets the Secret, also a new one, from one read with the writer's own token", async () => {

@@ -54,6 +54,7 @@ for (const [secrets, refusal] of [
   ],
   [entry(`keys: { k: '{{ "common_name=a" | pkiCert "pki/issue/web" }}' }`), /takes arguments/],
   [entry('from: auth/prod-pods/role/shop/role-id'), /is a path of Vault itself/],
+  [entry('from: database/creds/app'), /creates a credential with a lease/],
   [entry('from: SYS/mounts'), /is a path of Vault itself/],
   [entry(`keys: { k: '{{ secret "secret/+/db" }}' }`), /is not the path of one secret/],
   [entry(`keys: { k: '{{ secret "secret/shared/*" }}' }`), /is not the path of one secret/],
