@@ -29,7 +29,7 @@ export function upgrade(team: Team): void {
       await team.create();
       await rolling.put('first');
       await rolling.deploy();
-      const writer = commandsIn(passage(guide('how-to/real-secrets', 'Install the writer')));
+      const writer = commandsIn(passage(guide('how-to/own-writer', 'Install the writer')));
       await reader.typed(
         writer
           .replace('deploy/', `${installation.lastRelease}/$&`)

@@ -140,8 +140,14 @@ export async function installBySetup(reader: Reader, flags = ''): Promise<string
 /** Also cleans up after an installation that failed halfway. */
 export async function uninstall(reader: Reader): Promise<void> {
   await reader.typed(`helm uninstall kubernetes-vault -n ${CONTROLLERS} --ignore-not-found`);
-  const guard = '--selector=app.kubernetes.io/component in (rollouts-guard,healing-guard)';
+  const guard =
+    '--selector=app.kubernetes.io/component in (rollouts-guard,healing-guard,real-secrets-guard)';
   await kubectl('delete', 'validatingadmissionpolicybindings,validatingadmissionpolicies', guard);
+  await kubectl(
+    'delete',
+    'crds,clusterroles',
+    '--selector=app.kubernetes.io/component=vaultsecrets',
+  );
   await kubectl('delete', 'clusterrolebinding/kubernetes-vault-login', '--ignore-not-found');
   await deleteNamespaces('shop', CONTROLLERS);
 }

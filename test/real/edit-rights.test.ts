@@ -89,7 +89,7 @@ test('each command in an Event is allowed, unless the Event says whom to ask', a
 
 test('installing a writer and adding an entry take admin in the namespace, as the guide says', async () => {
   const admin = await teamMember(kube, 'shop', 'admin');
-  const guide = readFileSync(new URL('../../docs/how-to/real-secrets.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../docs/how-to/own-writer.md', import.meta.url), 'utf8');
   const [quoted] = /^roles.* is forbidden.*/m.exec(guide) ?? assert.fail();
   for (const entries of [
     'secrets.a.from=secret/a',

@@ -439,7 +439,7 @@ test("the guide's template makes valid JSON of a password with a backslash and a
   await put('shop/app-registry', login);
   const guide = readTextSync(join(CHART, '../../../docs/how-to/real-secrets.md'));
   const [template = ''] = /{{ with secret .*?{{ end }}/s.exec(guide) ?? [];
-  const keys = { '.dockerconfigjson': template.replace('apps/', '') };
+  const keys = { '.dockerconfigjson': template.replace('./', 'secret/data/shop/') };
   await using writer = await startWriter('json', {
     json: { type: 'kubernetes.io/dockerconfigjson', keys },
   });

@@ -88,7 +88,7 @@ test('its last command fails if the writer has read another value', async () => 
 
 test('"Refresh now" waits too, also for a Secret that shows no paths', async () => {
   await put('shop/api', { key: 'third' });
-  await types('how-to/real-secrets.md', 'Refresh now');
+  await types('how-to/own-writer.md', 'Refresh now');
   assert.equal(await valueIn('settings'), 'third');
 });
 

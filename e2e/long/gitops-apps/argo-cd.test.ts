@@ -288,7 +288,7 @@ describe('Argo CD', {
 
   test("with the manual's sync waves, a hook gets a subchart's Secret of the same commit", async () => {
     const name = 'parent';
-    const section = passage(guide('how-to/real-secrets', 'As a subchart'));
+    const section = passage(guide('how-to/own-writer', 'As a subchart'));
     const waves = blocksIn(section, 'yaml').map((block) => parse(block).annotations);
     const object = (target: string) => kubectlJson<KubeObject>('get', target, `-n=${name}`);
     await kubectl('create', 'namespace', name);

@@ -113,7 +113,7 @@ async function causeProblems(reader: Reader, rolling: string): Promise<void> {
   await new TeamApp(reader, rolling).put('typo');
   await readyPods('shop', 'app=stale', 1);
   await reader.typed('vault kv put secret/apps/shop/stale other=value');
-  await reader.types(guide('how-to/real-secrets', 'Install the writer'));
+  await reader.types(guide('how-to/own-writer', 'Install the writer'));
 }
 
 async function openPage(): Promise<void> {

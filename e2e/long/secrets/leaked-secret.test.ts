@@ -4,32 +4,26 @@
  */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
+import { VAULT_SECRET } from '../../../src/shared/wire/vault-secret.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { admitDeveloper } from '../../support/developer.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { EnvFromApp } from '../../support/env-from-app.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
-import { isReady, podsOf, readyPods } from '../../support/pods.ts';
+import { readyPods } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
-import {
-  environmentOf,
-  existingVault,
-  guide,
-  IDLE_APP,
-  installBySetup,
-  uninstall,
-} from '../../support/shop.ts';
+import { existingVault, guide, installBySetup, uninstall } from '../../support/shop.ts';
 import { deleteNamespaces } from '../../support/users.ts';
 
 const TEAMS = [
-  { kind: 'its own writer', namespace: 'shop', writerIn: 'shop' },
-  { kind: 'a shared writer', namespace: 'billing', writerIn: 'vault-secrets' },
+  { kind: 'its own writer', namespace: 'shop', page: 'how-to/own-writer' },
+  { kind: 'a VaultSecret', namespace: 'billing', page: 'how-to/real-secrets' },
 ] as const;
-const NAMESPACES = ['shop', 'billing', 'vault-secrets'];
+const NAMESPACES = TEAMS.map(({ namespace }) => namespace);
 
 const platform = new Reader();
 afterEach(reportIfFailed);
@@ -38,20 +32,16 @@ let vault: OpenBao;
 const store = (namespace: string, key: string) =>
   vault.request('POST', `secret/data/apps/${namespace}/api`, { data: { key } });
 
-async function installWriter(namespace: string, writerIn: string): Promise<void> {
-  const secrets = { api: { namespaces: [namespace], from: `secret/apps/${namespace}/api` } };
-  platform.writes('writer.yaml', JSON.stringify({ shared: writerIn !== namespace, secrets }));
-  await platform.typed(`helm install secrets deploy/helm/vault-secrets -n ${writerIn} --wait \\
-    --set global.imageRegistry=$REGISTRY -f writer.yaml`);
+async function createSecrets(): Promise<void> {
+  await platform.typed(`helm install secrets deploy/helm/vault-secrets -n shop --wait \\
+    --set global.imageRegistry=$REGISTRY,secrets.api.from=./api`);
+  const { apiVersion, kind } = VAULT_SECRET;
+  const metadata = { name: 'api', namespace: 'billing' };
+  await applyObjects({ apiVersion, kind, metadata, spec: { from: './api' } });
 }
 
 async function deploy(namespace: string, name: string, annotations = {}): Promise<void> {
-  const containers = [{ ...IDLE_APP, envFrom: [{ secretRef: { name: 'api' } }] }];
-  const app = workload('Deployment', podAskingFor(annotations, { containers }));
-  app.metadata = { name, namespace };
-  app.spec.selector.matchLabels = { app: name };
-  app.spec.template.metadata.labels = { app: name };
-  await applyObjects(app);
+  await applyObjects(new EnvFromApp(namespace, name, 'api', annotations).manifest);
   await readyPods(namespace, `app=${name}`, 1);
 }
 
@@ -60,15 +50,6 @@ async function developerIn(namespace: string): Promise<Reader> {
   await admitDeveloper(developer, namespace);
   developer.substitutes(/\bshop\b/g, namespace);
   return developer;
-}
-
-/** The value in the app's only pod, once that pod is ready. */
-async function valueIn(namespace: string, name: string): Promise<string> {
-  const only = async () => {
-    const [pod, other] = await podsOf(namespace, `app=${name}`);
-    return pod && !other && isReady(pod) && pod;
-  };
-  return (await environmentOf(await eventually(`${name} has one pod`, only, 120_000))).key;
 }
 
 async function valueInSecret(namespace: string): Promise<string> {
@@ -86,29 +67,26 @@ describe('a leaked secret', { skip: !isOwnCluster() && 'runs Vault on the node' 
   before(
     diagnosed(async () => {
       vault = await existingVault(platform);
-      const grants = [{ namespaces: ['vault-secrets'], read: ['secret/apps/billing/api'] }];
-      platform.writes('access.yaml', JSON.stringify({ grants }));
+      platform.writes('access.yaml', 'real-secrets: true');
       await installBySetup(platform, '-f access.yaml');
       await applyObjects(
         ...NAMESPACES.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
       );
-      for (const { namespace, writerIn } of TEAMS) {
-        await store(namespace, 'first');
-        await installWriter(namespace, writerIn);
+      for (const namespace of NAMESPACES) await store(namespace, 'first');
+      await createSecrets();
+      for (const namespace of NAMESPACES) {
         await deploy(namespace, 'rolling', { 'on-change': 'rollout' });
         await deploy(namespace, 'web');
       }
     }),
   );
   after(async () => {
-    for (const { writerIn } of TEAMS)
-      await platform.typed(`helm uninstall secrets -n ${writerIn} --ignore-not-found`);
     await deleteNamespaces(...NAMESPACES);
     await uninstall(platform);
     await vault[Symbol.asyncDispose]();
   });
 
-  for (const { kind, namespace, writerIn } of TEAMS) {
+  for (const { kind, namespace } of TEAMS) {
     test(`a team with ${kind} ends up with the new value in every pod`, async (t) => {
       const developer = await developerIn(namespace);
       const step = (heading: string) => developer.types(guide('how-to/leaked-secret', heading));
@@ -123,10 +101,8 @@ describe('a leaked secret', { skip: !isOwnCluster() && 'runs Vault on the node' 
       const users = await step('4. See who still has the old value');
       await step('5. Delete the pods that remain');
 
-      assert.equal(await valueIn(namespace, 'web'), 'new-value');
-      const hasRolled = async () =>
-        (await valueIn(namespace, 'rolling').catch(String)) === 'new-value';
-      await eventually('the rollout delivers the new value', hasRolled, 120_000, 2_000);
+      for (const name of ['web', 'rolling'])
+        await new EnvFromApp(namespace, name, 'api').has('key', 'new-value');
       assert.ok(found.includes(`(Secret ${namespace}/api)`), found);
       assert.match(
         users,
@@ -138,15 +114,15 @@ describe('a leaked secret', { skip: !isOwnCluster() && 'runs Vault on the node' 
       );
       assert.doesNotMatch(found + users, /leaked|new-value/);
       // A regular refresh comes after 48 s at the earliest.
-      if (writerIn === namespace) assert.ok(seconds < 40, 'the request reaches the writer');
+      if (namespace === 'shop') assert.ok(seconds < 40, 'the request reaches the writer');
     });
   }
 
   test('if the wait times out, the team finds the cause, and then repeats the commands', async () => {
-    const recover = async (namespace: string) => {
+    const recover = async ({ namespace, page }: (typeof TEAMS)[number]) => {
       const developer = await developerIn(namespace);
       developer.substitutes(/(?<=secret[ /])settings/g, 'api');
-      const section = (heading: string) => developer.types(guide('how-to/real-secrets', heading));
+      const section = (heading: string) => developer.types(guide(page, heading));
       await vault.request('DELETE', `secret/data/apps/${namespace}/api`);
       await assert.rejects(section('Refresh now'), /timed out/);
       assert.match(
@@ -157,6 +133,6 @@ describe('a leaked secret', { skip: !isOwnCluster() && 'runs Vault on the node' 
       await section('Refresh now');
       assert.equal(await valueInSecret(namespace), 'restored');
     };
-    await Promise.all(TEAMS.map(({ namespace }) => recover(namespace)));
+    await Promise.all(TEAMS.map(recover));
   });
 });

@@ -32,7 +32,8 @@ import {
   warningOf,
 } from '../../support/shop.ts';
 
-const PAGE = 'how-to/real-secrets';
+const PAGE = 'how-to/own-writer';
+const ANY_WRITER = 'how-to/real-secrets';
 const WRITERS = 'app.kubernetes.io/name=vault-secrets';
 const WRITTEN = '--selector=secret.boostport.com/release';
 const CERTIFICATE = (field: string) => `pki/issue/shop.web#${field} common_name=shop.example.com`;
@@ -219,7 +220,7 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     test('refreshes now, and replaces a certificate', async () => {
       const former = (await secret('web-tls')).data['tls.crt'];
       await putPassword('second');
-      await reader.types(guide(PAGE, 'Replace a certificate now'));
+      await reader.types(guide(ANY_WRITER, 'Replace a certificate now'));
       await reader.types(guide(PAGE, 'Refresh now'));
       await eventually('both Secrets have changed', async () => {
         const { data } = await secret('web-tls');
@@ -242,8 +243,11 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     });
 
     test('finds the Secret of a removed entry', async () => {
-      await upgrade();
-      assert.equal(await reader.types(guide(PAGE, 'Find frozen Secrets')), 'shop/our-registry\n');
+      await upgrade('--set refresh=30s');
+      const commands = commandsIn(passage(guide(ANY_WRITER, 'Find frozen Secrets')));
+      const look = (name: string) =>
+        reader.typed(commands.replaceAll('settings', name).replace('=2m', '=1m'));
+      await Promise.all([look('settings'), assert.rejects(look('our-registry'), /timed out/)]);
     });
 
     test('opens the way to the API server, when an Event says that it is closed', async (t) => {
