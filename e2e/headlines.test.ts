@@ -8,6 +8,7 @@ import { fromVault } from './headlines/from-vault.ts';
 import { healing, missPods } from './headlines/healing.ts';
 import { Installation } from './headlines/installation.ts';
 import { isolation } from './headlines/isolation.ts';
+import { ownWriter } from './headlines/own-writer.ts';
 import { promotion } from './headlines/promotion.ts';
 import { realSecrets } from './headlines/real-secrets.ts';
 import { refreshNow } from './headlines/refresh-now.ts';
@@ -72,6 +73,7 @@ describe('one installation', { skip: !isOwnCluster() && 'runs programs on the no
     scenario('real Secrets', 'real', realSecrets);
     scenario('a wrong value', 'typo', wrongValue);
     scenario('a wrong value in an app’s only pod', 'lone', onlyPod);
+    scenario('a namespace’s own writer', 'own', ownWriter);
     scenario('from-vault', 'charts', fromVault);
     scenario('one manifest for two namespaces', 'staging', promotion);
     scenario('a stale secret', 'stale', staleSecret);

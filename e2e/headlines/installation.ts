@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { blocksIn, sectionOf } from '../../test/support/docs/markdown.ts';
+import { blocksIn, commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import {
   FORMER_VERSION,
   formerCheckout,
@@ -24,9 +24,10 @@ import { CRASHING, REVOKED } from '../support/rotation/ending-leases.ts';
 import { PAIR, SINGLE } from '../support/rotation/lost-leases.ts';
 import { leasePath } from '../support/rotation/rig.ts';
 import { LEASED } from '../support/rotation/under-load.ts';
-import { APPLY, existingVault, guide, tagImages, UPGRADE, uninstall } from '../support/shop.ts';
+import { existingVault, guide, shownIn, tagImages, UPGRADE, uninstall } from '../support/shop.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
+const REAL_SECRETS = 'how-to/real-secrets';
 const { architecture } = platformOf(undefined, process.arch);
 /** The node's network reaches no packages, so the build takes those that `make images` has fetched. */
 const BASE = join(ROOT, 'dist', 'images', `base-${architecture}`);
@@ -40,6 +41,9 @@ export const [ACCESS_FILE = '', INSTALL_COMMANDS = ''] = blocksIn(
 export const DATABASE_APPS = [LEASED, CRASHING, REVOKED].map(({ name }) => name);
 /** These are granted one too, in a database that Vault gets locked out of. */
 export const LOCKED_OUT_APPS = [PAIR, SINGLE];
+
+/** The only namespace that gets its pull secret from the access file. The other teams create theirs. */
+export const PREVIEW = 'pr-1';
 
 export const DENY_ALL = {
   apiVersion: 'networking.k8s.io/v1',
@@ -84,7 +88,7 @@ export class Installation implements AsyncDisposable {
     await admin.typed('rm bin/kubernetes-vault');
   }
 
-  /** Reinstalls this version from the pushed chart, with the grants and the short intervals that the scenarios need. */
+  /** Reinstalls this version from the pushed chart, with the cluster's writer, the grants and the short intervals that the scenarios need. */
   async installPushedChart(): Promise<void> {
     const { admin } = this;
     const grants = [
@@ -94,13 +98,17 @@ export class Installation implements AsyncDisposable {
       },
       { namespaces: ['real'], write: ['pki/issue/real.web'] },
     ];
-    admin.writes('access.yaml', stringify({ registry: this.registry, grants }));
-    await admin.typed('vault secrets enable pki; vault secrets enable database');
+    const { secrets } = shownIn(guide(REAL_SECRETS, 'Put a Secret into every namespace'));
+    secrets.registry.namespaces = ['pr-*'];
+    admin.writes('access.yaml', stringify({ registry: this.registry, grants, secrets }));
+    await admin.typed(`vault secrets enable pki; vault secrets enable database
+      vault kv put secret/shared/registry config=@logins.json`);
     await this.setValues({
       rollouts: { interval: '5s', minLifetime: '1m' },
       injection: { env: { SECRETS_REFRESH: '2s' }, imagePullSecrets: [{ name: 'registry' }] },
     });
-    await admin.typed(`${APPLY} --skip-helm
+    const addWriter = commandsIn(passage(guide(REAL_SECRETS, 'Install the writer')));
+    await admin.typed(`${addWriter.trim()} --skip-helm
       ${UPGRADE.replace('deploy/helm/kubernetes-vault', pushedChart())} --install`);
     await untilPolicyIsInEffect(true);
   }

@@ -1,59 +1,49 @@
-/** One release of the chart vault-secrets serves what only a real Secret can. */
+/** A developer with only `edit` gets real Secrets from the cluster's writer, by docs/how-to/real-secrets.md. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { stringify } from 'yaml';
-import { commandsIn } from '../../test/support/docs/markdown.ts';
-import { messageFor } from '../../test/support/messages.ts';
+import { blocksIn, commandsIn } from '../../test/support/docs/markdown.ts';
+import { diagnosed } from '../support/diagnostics.ts';
+import { EnvFromApp } from '../support/env-from-app.ts';
 import { eventually } from '../support/eventually.ts';
-import { readyPods } from '../support/pods.ts';
-import { passage } from '../support/reader.ts';
-import { guide, shownIn, warningOf } from '../support/shop.ts';
-import type { Team } from './team.ts';
+import { kubectl } from '../support/kubectl.ts';
+import { type Passage, passage } from '../support/reader.ts';
+import { guide } from '../support/shop.ts';
+import { PREVIEW } from './installation.ts';
+import { Team } from './team.ts';
 
-const PAGE = 'how-to/real-secrets';
-const VALUES = 'deploy/helm/vault-secrets -n shop -f secrets.yaml';
-const PKI_ROLE = commandsIn(passage(guide(PAGE, 'Add a certificate for an Ingress')));
+const step = (heading: string): Passage => guide('how-to/real-secrets', heading);
+const INGRESS = passage(step('Add a certificate for an Ingress'));
+const [, ISSUED = ''] = blocksIn(INGRESS, 'yaml');
+const [ORDERS = ''] = blocksIn(passage(step('Entry syntax')), 'yaml');
 
 export function realSecrets(team: Team): void {
-  const { reader, developer, namespace, folder } = team;
-  before(() =>
-    reader.typed(`vault write pki/root/generate/internal common_name=test key_type=ec
-      ${PKI_ROLE.replace('ttl=72h', 'key_type=ec ttl=30s')}
-      kubectl label namespace shop pod-security.kubernetes.io/enforce=restricted`),
-  );
-  after(() =>
-    reader.typed(`helm uninstall secrets -n shop --ignore-not-found
-      helm template second ${VALUES} | kubectl delete --ignore-not-found -f -
-      kubectl -n kube-system delete secret pull --ignore-not-found`),
-  );
+  const { installation, reader, developer, namespace, folder } = team;
+  const app = new EnvFromApp(namespace, 'web', 'settings', { 'on-change': 'rollout' });
+  const preview = new Team(installation, PREVIEW);
+  const apply = (object: string) => developer.typed(`kubectl apply -f - <<'EOF'\n${object}\nEOF`);
+  const isReady = (name: string) =>
+    developer.typed(`kubectl wait vaultsecret/${name} --for=condition=Ready --timeout=2m`);
+  let firstCertificate = '';
 
-  test("the guide's Secrets exist when Helm returns, and the certificate is renewed", async () => {
-    await reader.types(guide(PAGE, 'Install the writer'));
-    // The namespace has a Secret `registry` already.
-    const { registry: pull, ...others } = shownIn(guide(PAGE, 'Entry syntax')).secrets;
-    reader.writes('more.yaml', stringify({ secrets: { pull, ...others } }));
-    await reader.typed(`vault kv put secret/apps/shop/registry config='{"auths":{}}'
-      vault kv put secret/apps/shop/db password=a/b
-      vault kv put secret/apps/shop/java store=/wA=
-      helm upgrade secrets ${VALUES} -f more.yaml --set refresh=30s --wait`);
-    assert.equal(await team.valueIn('orders', 'url'), `postgresql://${namespace}:a%2Fb@db`);
-    assert.equal(await team.valueIn('pull', '.dockerconfigjson', 'kube-system'), '{"auths":{}}');
-    developer.substitutes(/ -A /g, ` -n ${namespace} `);
-    assert.match(
-      await developer.types(guide(PAGE, 'List the Secrets')),
-      new RegExp(
-        `^${namespace} +orders +${namespace}/secrets +secret/data/apps/${namespace}/db, ?${folder}/java$`,
-        'm',
-      ),
-    );
-    await reader.typed('vault kv delete secret/apps/shop/java');
-    const first = await team.valueIn('web-tls', 'tls.crt');
-    await eventually(
-      'it is renewed',
-      async () => (await team.valueIn('web-tls', 'tls.crt')) !== first,
-    );
+  // What takes time starts first: a certificate's lifetime, and the leader's next look at a failing object.
+  before(
+    diagnosed(async () => {
+      await reader.typed(`vault write pki/root/generate/internal common_name=test key_type=ec
+        ${commandsIn(INGRESS).replace('ttl=72h', 'key_type=ec ttl=30s')}`);
+      await team.put('db', { password: 'a/b' });
+      await apply(`${ISSUED}---\n${ORDERS}`);
+      await isReady('web-tls');
+      firstCertificate = await team.valueIn('web-tls', 'tls.crt');
+    }),
+  );
+  after(() => preview.remove());
+
+  test('a VaultSecret gives its Secret to an app with envFrom', async () => {
+    await developer.types(step('Create a Secret'));
+    await apply(JSON.stringify(app.manifest));
+    await app.has('PASSWORD', "it's a secret");
   });
 
   test("a chart's lookup finds the Secret, also in an upgrade", async () => {
@@ -62,29 +52,57 @@ export function realSecrets(team: Team): void {
     assert.equal(await team.valueIn('copy', 'PASSWORD'), "it's a secret");
   });
 
-  test("the chart works through inject, and takes another chart's Secret over", async () => {
-    const entry =
-      'secrets.settings=null,secrets.copy.from={secret/apps/shop/settings,secret/apps/shop/db},secrets.copy.takeOver=if-equal';
-    await reader.typed(`helm template second ${VALUES} --set '${entry},imagePullSecrets[0].name=registry' | kubernetes-vault inject | kubectl apply -f -
-      kubectl rollout status -n shop deployment/second-writer --timeout=2m`);
-    assert.equal(await team.valueIn('copy', 'password'), 'a/b');
+  test('a refresh on request updates the Secret, and a rollout follows', async () => {
+    await team.put('settings', { PASSWORD: "it's new" });
+    await developer.types(step('Refresh now'));
+    assert.equal(await team.valueIn('settings', 'PASSWORD'), "it's new");
+    await app.has('PASSWORD', "it's new");
   });
 
-  test('a secret that is deleted in Vault shows in an Event and in the status', async () => {
-    const [writer = assert.fail()] = await readyPods(
-      namespace,
-      'app.kubernetes.io/instance=secrets',
-      1,
+  test('a failing object shows its cause to the team and in the status, and recovers', async () => {
+    developer.substitutes(/describe vaultsecret settings/, 'describe vaultsecret orders');
+    const described = await developer.types(step('If a Secret is missing or outdated'));
+    assert.match(described, /Reason: +EntryMissing\n.*Warning +VaultSecretStale/s);
+    assert.match(described, new RegExp(`apps/${namespace}/java`));
+    const status = () => reader.typed('kubernetes-vault status || true');
+    const listed = new RegExp(`Secret ${namespace}/orders \\(VaultSecret orders.*no secret`);
+    await eventually(
+      'the status lists it',
+      async () => assert.match(await status(), listed) ?? true,
+      90_000,
+      2_000,
     );
-    await warningOf(
-      writer,
-      'VaultSecretStale',
-      messageFor('VaultSecretStale', 'entry-missing', `Secret ${namespace}/orders`),
+
+    await team.put('java', { store: '/wA=' });
+    await developer.typed(
+      commandsIn(passage(step('Refresh now'))).replaceAll('settings', 'orders'),
     );
-    assert.match(await reader.typed('kubernetes-vault status || true'), /Secret \S*orders/);
+    await isReady('orders');
+    assert.equal(await team.valueIn('orders', 'url'), `postgresql://${namespace}:a%2Fb@db`);
+    developer.substitutes(/ -A /g, ` -n ${namespace} `);
     assert.match(
-      await developer.typed('kubectl -n shop logs deployment/secrets-writer'),
-      new RegExp(`apps/${namespace}/java`),
+      await developer.types(step('List the Secrets')),
+      new RegExp(`^${namespace} +orders +VaultSecret/orders +\\S+/db, ?${folder}/java$`, 'm'),
+    );
+  });
+
+  test("a new namespace pulls the private init image with the access file's Secret", async () => {
+    await kubectl('create', 'namespace', PREVIEW);
+    for (const object of ['serviceaccount/default', 'secret/registry'])
+      await preview.kubectl('wait', '--for=create', object);
+    await preview.put('api', { key: 'pulled' });
+    await preview.run('app', 'KEY = ./api#key');
+    await preview.started('app');
+    assert.match(
+      await preview.kubectl('events'),
+      /-init:.* can be accessed by the pod|pulled image/,
+    );
+  });
+
+  test('the issued certificate is renewed', async () => {
+    await eventually(
+      'it is renewed',
+      async () => (await team.valueIn('web-tls', 'tls.crt')) !== firstCertificate,
     );
   });
 }
