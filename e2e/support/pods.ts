@@ -60,6 +60,13 @@ export function readyPods(namespace: string, selector: string, count: number) {
   return eventually(`${count} pods of ${selector} are ready`, ready, 300_000);
 }
 
+/** Does what `kubectl drain` would, and doesn't wait. */
+export async function evict({ metadata: { namespace, name } }: PodSeen): Promise<void> {
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`;
+  await kubectlWith(JSON.stringify(eviction), 'create', `--raw=${path}`, '--filename=-');
+}
+
 /** Runs JavaScript in the pod's first container, and returns its output. */
 export async function runIn({ metadata, spec }: PodSeen, script: string, input = '') {
   const { namespace, name } = metadata;

@@ -6,12 +6,14 @@ import { kubectl } from './kubectl.ts';
 const EVENT =
   '{.type} {.object.metadata.namespace}/{.object.metadata.name} {.object.metadata.uid} {.object.type} {.object.data}{"\\n"}';
 
+/** Shared by all watches, because the marks of an earlier one remain. */
+let marks = 0;
+
 /** Sees every version of the cluster's Secrets, except for Helm's own. */
 export class SecretWatch implements Disposable {
   /** For each `NAMESPACE/NAME`, the UID, type and data with which it was first seen. */
   readonly #first = new Map<string, string>();
   readonly #harmed = new Set<string>();
-  #marks = 0;
   readonly #kubectl = spawn(
     'kubectl',
     [
@@ -35,7 +37,7 @@ export class SecretWatch implements Disposable {
    * this creates a Secret in `namespace`, and waits until the watch has seen it.
    */
   async harmed(namespace: string): Promise<string[]> {
-    const mark = `watch-mark-${this.#marks++}`;
+    const mark = `watch-mark-${marks++}`;
     await kubectl('create', 'secret', 'generic', mark, `--namespace=${namespace}`);
     await until('the watch has caught up', () => this.#first.has(`${namespace}/${mark}`));
     return [...this.#harmed];

@@ -7,8 +7,8 @@ import { podAskingFor, workload } from '../../test/support/inject/pods.ts';
 import { PAUSE } from '../cluster/node-images.ts';
 import { eventsIn } from './events.ts';
 import { eventually } from './eventually.ts';
-import { kubectl, kubectlWith } from './kubectl.ts';
-import { isReady, logOf, type PodSeen, podsOf } from './pods.ts';
+import { kubectl } from './kubectl.ts';
+import { evict, isReady, logOf, type PodSeen, podsOf } from './pods.ts';
 import type { Reader } from './reader.ts';
 
 /**
@@ -119,9 +119,7 @@ export class TeamApp {
   async evict(): Promise<void> {
     const pod = (await this.pods()).find(isReady) ?? assert.fail('no pod is ready');
     const { name, uid } = pod.metadata;
-    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
-    const path = `/api/v1/namespaces/${this.namespace}/pods/${name}/eviction`;
-    await kubectlWith(JSON.stringify(eviction), 'create', `--raw=${path}`, '--filename=-');
+    await evict(pod);
     await this.until(`${name} is gone`, async () =>
       (await this.pods()).every(({ metadata }) => metadata.uid !== uid),
     );
