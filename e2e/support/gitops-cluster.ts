@@ -10,8 +10,9 @@ import { type ChartRegistry, startChartRegistry } from './chart-registry.ts';
 import { eventually } from './eventually.ts';
 import { type Files, type GitServer, startGitServer } from './git-server.ts';
 import type { GitOpsTool } from './gitops-tools.ts';
+import { kubectl } from './kubectl.ts';
 import { passage, type Reader } from './reader.ts';
-import { guide } from './shop.ts';
+import { guide, uninstall } from './shop.ts';
 
 export const ORDER = 'cluster/order.yaml';
 const WITHIN_MS = 300_000;
@@ -31,6 +32,14 @@ export function edited(text = '', change: (object: KubeObject) => unknown): stri
   const objects = parseAllDocuments(text).map((one) => one.toJS());
   const kept = objects.filter((object) => change(object) !== false);
   return kept.map((object) => stringify(object)).join('---\n');
+}
+
+/** Like `uninstall`, also for a chart that the tool has left, and that Helm doesn't know. */
+export async function removeChart(reader: Reader): Promise<void> {
+  const kinds =
+    'clusterrolebindings,clusterroles,mutatingadmissionpolicybindings,mutatingadmissionpolicies,validatingadmissionpolicybindings,validatingadmissionpolicies';
+  await kubectl('delete', kinds, '--selector=app.kubernetes.io/instance=kubernetes-vault');
+  await uninstall(reader);
 }
 
 export class GitOpsCluster implements AsyncDisposable {

@@ -14,6 +14,7 @@ import {
   edited,
   GitOpsCluster,
   ORDER,
+  removeChart,
   sectionOfPage,
 } from '../../support/gitops-cluster.ts';
 import { ARGO_CD, FLUX, type GitOpsTool } from '../../support/gitops-tools.ts';
@@ -30,7 +31,6 @@ import {
   guide,
   pushImages,
   SHOP,
-  uninstall,
 } from '../../support/shop.ts';
 import { TeamApp } from '../../support/team-app.ts';
 import { deleteNamespaces, rolledOut } from '../../support/users.ts';
@@ -134,11 +134,10 @@ function emptyCluster(tool: GitOpsTool) {
     diagnosed(async () => {
       const objects = await objectsOfCluster();
       running.defer(async () => {
-        // After a failure, the tool may have left a chart that Helm doesn't know.
-        const kinds =
-          'clusterrolebindings,clusterroles,mutatingadmissionpolicybindings,mutatingadmissionpolicies,validatingadmissionpolicybindings,validatingadmissionpolicies';
-        await kubectl('delete', kinds, '--selector=app.kubernetes.io/instance=kubernetes-vault');
-        await Promise.all([uninstall(reader), deleteNamespaces(api.namespace, reports.namespace)]);
+        await Promise.all([
+          removeChart(reader),
+          deleteNamespaces(api.namespace, reports.namespace),
+        ]);
         await nothingLeft(objects);
       });
       running.use(await existingVault(reader));
