@@ -3,7 +3,7 @@
  * different releases: never change a byte.
  */
 
-/** Every denial by one of the chart's guards begins with this. */
+/** Every denial by one of the controllers' guards begins with this. */
 export const GUARD_MESSAGE_PREFIX = 'the controllers of kubernetes-vault may change only';
 
 /** The message that the injection policy puts into the Event of a probe. */

@@ -66,8 +66,9 @@ test("the policy's answers to a probe are understood", () => {
   assert.equal(answerFor({ [ANNOTATION.role]: '' }), PROBE_ANSWER.notServed);
 });
 
-test("each denial by a guard is recognized as the guard's", async () => {
+test("each denial by a guard of the controllers is recognized as the guard's", async () => {
   const messages: string[] = globSync(join(CHART, 'files/*/guard.yaml'))
+    .filter((file) => !file.includes('/files/real-secrets/'))
     .flatMap((file) => parseAllDocuments(readFileSync(file, 'utf8')))
     .flatMap((document) => document.toJS().spec.validations ?? [])
     .map(({ message }) => message);
