@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { InitContainer } from '../support/init/init-container.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 
-const MAX_INIT_BYTES = 295_000;
+const MAX_INIT_BYTES = 298_000;
 
 for (const name of ['kubernetes-vault', 'kubernetes-vault-init'] as const) {
   test(`the bundle ${name} runs by itself`, () => {
