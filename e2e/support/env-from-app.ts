@@ -3,6 +3,7 @@
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { podAskingFor, workload } from '../../test/support/inject/pods.ts';
 import { eventually } from './eventually.ts';
+import { kubectlJson } from './kubectl.ts';
 import { isReady, type PodSeen, podsOf } from './pods.ts';
 import { environmentOf, IDLE_APP } from './shop.ts';
 
@@ -16,6 +17,13 @@ export class EnvFromApp {
     this.manifest.metadata = { name, namespace };
     this.manifest.spec.selector.matchLabels = { app: name };
     this.manifest.spec.template.metadata.labels = { app: name };
+  }
+
+  /** 1 until its first rollout. */
+  async revision(): Promise<number> {
+    const { namespace, name } = this.manifest.metadata;
+    const { metadata } = await kubectlJson<KubeObject>('get', '-n', namespace, 'deployment', name);
+    return Number(metadata.annotations['deployment.kubernetes.io/revision']);
   }
 
   /** Waits until its only pod is ready, and has this value. */

@@ -1,6 +1,7 @@
 /**
  * 30 objects of the real External Secrets Operator move with kubectl by the commands of from-external-secrets.md, while a watch
- * sees no Secret vanish or change. So does one imitated object of the Vault Secrets Operator. Each test goes on from the last.
+ * sees no Secret vanish or change, and no app is rolled out. So does one imitated object of the Vault Secrets Operator.
+ * Each test goes on from the last.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -11,6 +12,7 @@ import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import type { ServerProcess } from '../../../test/support/real/process/server-process.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { EnvFromApp } from '../../support/env-from-app.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl, kubectlJson } from '../../support/kubectl.ts';
 import { OperatorMove } from '../../support/operator-move.ts';
@@ -24,7 +26,7 @@ import {
 } from '../../support/secret-operators.ts';
 import { SecretWatch } from '../../support/secret-watch.ts';
 import { existingVault, guide, installBySetup, SHOP, uninstall } from '../../support/shop.ts';
-import { deleteNamespaces } from '../../support/users.ts';
+import { deleteNamespaces, rolledOut } from '../../support/users.ts';
 
 const NAMESPACES = ['shop', 'billing', 'tools', 'ledger'];
 const STEPS = ['Protect the Secrets', 'With kubectl', 'Check the result', 'Delete the objects'];
@@ -40,6 +42,7 @@ let vault: OpenBao;
 let operator: ServerProcess | undefined;
 let watch: SecretWatch | undefined;
 
+const web = new EnvFromApp('shop', 'web', 'settings', { 'on-change': 'rollout' });
 const move = new OperatorMove(reader);
 const textOf = (file: string) => readFileSync(reader.path(file), 'utf8');
 const secret = (namespace: string, name: string) =>
@@ -81,6 +84,7 @@ async function statusSays(text: RegExp): Promise<void> {
 
 async function assertUnharmed(): Promise<void> {
   assert.deepEqual(await watch?.harmed('shop'), changed);
+  assert.equal(await web.revision(), changed.includes('shop/settings') ? 2 : 1);
 }
 
 async function installOperators(): Promise<void> {
@@ -111,6 +115,8 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       reader.writes('access.yaml', stringify(ACCESS));
       await installBySetup(reader, '-f access.yaml');
       await installOperators();
+      await applyObjects(web.manifest);
+      await rolledOut('shop', 'deployment/web');
       watch = new SecretWatch();
       await assertUnharmed();
     }),
@@ -248,10 +254,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await assertUnharmed();
     await reader.typed('vault kv patch secret/apps/shop/settings LEVEL=info');
     await reader.types(guide('how-to/real-secrets', 'Refresh now'));
-    await eventually(
-      'the Secret has the new value',
-      async () => atob((await secret('shop', 'settings')).data.LEVEL) === 'info',
-    );
+    await web.has('LEVEL', 'info', 180_000);
     changed.push('shop/settings');
     await assertUnharmed();
   });

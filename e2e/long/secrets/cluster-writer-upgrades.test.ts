@@ -71,10 +71,7 @@ let converted: object;
 const put = (value: string) => reader.typed(`vault kv put secret/apps/shop/settings KEY=${value}`);
 const field = (object: string, path: string) =>
   kubectl('get', SHOP, object, `--output=jsonpath={${path}}`);
-const revisionOf = async (app: string) =>
-  Number(
-    await field(`deployment/${app}`, '.metadata.annotations.deployment\\.kubernetes\\.io/revision'),
-  );
+const revisions = () => Promise.all([web.revision(), proxy.revision()]);
 
 function applies(access: object, flags = ''): Promise<string> {
   reader.writes('access.yaml', stringify({ ...ACCESS, ...access }));
@@ -83,11 +80,11 @@ function applies(access: object, flags = ''): Promise<string> {
 
 /** Changes the secret, and expects exactly one rollout, of the app that uses it. */
 async function rollsOut(value: string, refresh?: () => Promise<unknown>): Promise<void> {
-  const revision = await revisionOf('web');
+  const revision = await web.revision();
   await put(value);
   await refresh?.();
   await web.has('KEY', value, 180_000);
-  assert.deepEqual([await revisionOf('web'), await revisionOf('proxy')], [revision + 1, 1]);
+  assert.deepEqual(await revisions(), [revision + 1, 1]);
   assert.equal(await field('secret/web-tls', '.data'), firstCertificate);
 }
 
@@ -95,7 +92,6 @@ const refreshNow = () => reader.types(guide('how-to/real-secrets', 'Refresh now'
 
 /** Fails if any Secret of `shop` vanishes or changes meanwhile, even for a moment, or if an app is rolled out. */
 async function harmlessly(work: () => Promise<unknown>): Promise<void> {
-  const revisions = () => Promise.all(['web', 'proxy'].map(revisionOf));
   const earlier = await revisions();
   using watch = new SecretWatch();
   await watch.harmed('shop');
