@@ -6,7 +6,9 @@ import { stringify } from 'yaml';
 import { VAULT_SECRET } from '../../../src/shared/wire/vault-secret.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
+import { FORMER_VERSION, formerImages } from '../../../test/support/former/former-dist.ts';
 import { startRegistry } from '../../../test/support/real/registry.ts';
+import { importImages } from '../../cluster/import-images.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { EnvFromApp } from '../../support/env-from-app.ts';
 import type { Files } from '../../support/git-server.ts';
@@ -22,7 +24,7 @@ import { ARGO_CD, FLUX, type GitOpsTool } from '../../support/gitops-tools.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { type Passage, passage, Reader } from '../../support/reader.ts';
-import { existingVault, guide, IDLE_APP, pushImages, SHOP, shownIn } from '../../support/shop.ts';
+import { existingVault, guide, pushImages, SHOP, shownIn } from '../../support/shop.ts';
 import { deleteNamespaces } from '../../support/users.ts';
 
 const PREVIEW = 'pr-1';
@@ -112,12 +114,14 @@ function testsWith(tool: GitOpsTool): void {
 
   async function pushPrivateImage(): Promise<void> {
     const { host, user, password, caFile } = running.use(await startRegistry());
+    // The kubelet remembers that an image needs a login, under any name, so no other pod may use this one.
+    for (const archive of await formerImages()) await importImages(archive);
     privateImage = `${host}/team/web:1`;
     const auths = { [host]: { auth: btoa(`${user}:${password}`) } };
     reader.writes('config.json', JSON.stringify({ auths }));
     await reader.typed(`vault kv put secret/shared/registry config=@config.json
       ctr --namespace=k8s.io images push --local --tlscacert '${caFile}' --user ${user}:${password} \\
-        ${privateImage} docker.io/library/${IDLE_APP.image}`);
+        ${privateImage} docker.io/library/kubernetes-vault-sample-app:${FORMER_VERSION}`);
   }
 
   before(
