@@ -66,7 +66,7 @@ async function storageIn(folder: ScratchFolder): Promise<string[]> {
 
 async function uninstall(crds: readonly string[]): Promise<void> {
   // The controllers, which would remove the finalizers, have ended.
-  const kinds = 'kustomizations,helmreleases,gitrepositories,ocirepositories';
+  const kinds = 'kustomizations,helmreleases,helmcharts,gitrepositories,ocirepositories';
   const each =
     '{range .items[*]}{.kind}/{.metadata.name} --namespace={.metadata.namespace}{"\\n"}{end}';
   const objects = await kubectl('get', kinds, '--all-namespaces', `--output=jsonpath=${each}`);
