@@ -19,6 +19,7 @@ const RENDERED = {
 
 /** The sources for your own overlays. */
 const SOURCES = [
+  'argo-cd',
   'base',
   'components',
   'examples',
