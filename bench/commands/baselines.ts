@@ -41,6 +41,10 @@ export function agent(stage: Stage, files: readonly File[], as: 'person' | 'pod'
   };
 }
 
+export function bareNode(): Job {
+  return printing(['console.log(1)'], 1);
+}
+
 export function parsing(file: string, documents: number): Job {
   const library = createRequire(import.meta.url).resolve('yaml');
   const script = `const [, library, file] = process.argv;

@@ -18,7 +18,7 @@ import { freePort } from '../../test/support/real/process/free-port.ts';
 import { aStatus, NOW } from '../../test/support/status.ts';
 import { REQUESTS_AT_ONCE } from '../operator/stage.ts';
 import type { COLUMNS } from '../report/command-line.ts';
-import { agent, assertWritten, newFolder, parsing, requesting } from './baselines.ts';
+import { agent, assertWritten, bareNode, newFolder, parsing, requesting } from './baselines.ts';
 import type { Traffic } from './distant-vault.ts';
 import {
   deployment,
@@ -39,8 +39,9 @@ type Pair = readonly [ours: Job, baseline: (traffic: Traffic) => Job];
 
 export interface Case {
   readonly command: string;
-  readonly input: readonly [count: keyof Size, noun: string];
-  readonly baseline: 'Agent' | 'parsing' | 'requests';
+  /** A text names an input that has only one size. */
+  readonly input: readonly [count: keyof Size, noun: string] | string;
+  readonly baseline: 'Agent' | 'parsing' | 'requests' | 'Node';
   readonly usesVault: boolean;
   /** The most that a column may show for the large input, with Vault far away. */
   readonly target?: readonly [
@@ -54,8 +55,16 @@ export interface Case {
 const BESIDE_AGENT = { baseline: 'Agent', usesVault: true } as const;
 const BESIDE_PARSING = { baseline: 'parsing', usesVault: false } as const;
 const BESIDE_REQUESTS = { baseline: 'requests', usesVault: true } as const;
+const BESIDE_NODE = { baseline: 'Node', usesVault: false, target: ['ratio of CPU', 2.5] } as const;
 
 export const CASES: readonly Case[] = [
+  {
+    command: '`version`',
+    input: 'no input',
+    ...BESIDE_NODE,
+    prepare: (stage) => [cli(stage, 'version', occurrences(/^\d+\.\d+/g, 1)), bareNode],
+  },
+  { command: 'shell completion', input: 'a flag', ...BESIDE_NODE, prepare: completion },
   {
     command: '`run`',
     input: ['secrets', 'secret'],
@@ -110,6 +119,7 @@ export const CASES: readonly Case[] = [
     input: ['waiting', 'waiting pod'],
     ...BESIDE_REQUESTS,
     usesVault: false,
+    target: ['ratio of CPU', 2.5],
     prepare: status,
   },
   {
@@ -154,6 +164,11 @@ function sameRequests({ proxy, vault }: Stage): Pair[1] {
 function occurrences(pattern: RegExp, count: number): Job['verify'] {
   return (stdout) =>
     assert.equal(new Set(stdout.match(pattern)).size, count, stdout.slice(0, 2_000));
+}
+
+function completion(stage: Stage): Pair {
+  const { command, verify } = cli(stage, '__complete --', occurrences(/^--strict\t/gm, 1));
+  return [{ command: [...command, 'kubernetes-vault check --str'], verify }, bareNode];
 }
 
 function run(stage: Stage, count: number): Pair {

@@ -18,17 +18,17 @@ type Quantity = keyof typeof UNITS;
 interface Row extends Case {
   readonly label: string;
   readonly size: Size;
+  readonly count: number;
   readonly delayMs: number;
 }
 
 const ROWS = CASES.flatMap((one) =>
-  Object.values(SIZES).flatMap((size) =>
+  (typeof one.input === 'string' ? [SIZES.large] : Object.values(SIZES)).flatMap((size) =>
     (one.usesVault ? [0, FAR_MS] : [0]).map((delayMs): Row => {
-      const [count, noun] = [size[one.input[0]], one.input[1]];
-      const input = `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+      const { count, input } = inputOf(one, size);
       const distance = one.usesVault ? `, ${delayMs === 0 ? 'near' : 'far'}` : '';
       const label = `${one.command}, ${input}${distance} (${one.baseline})`;
-      return { ...one, label, size, delayMs };
+      return { ...one, label, size, count, delayMs };
     }),
   ),
 );
@@ -43,6 +43,7 @@ export const commands: Scenario = {
     'answered. The baseline, named in parentheses, runs right after each case:\n\n' +
     '- **Agent** is OpenBao’s agent with `exit_after_auth`, which writes the same secrets to files. Beside a command, ' +
     'it has a token. Beside the init container, it authenticates with a service account.\n' +
+    '- **Node** is a Node process that only prints a line.\n' +
     '- **Parsing** is a Node process that only parses the same YAML, with the same library.\n' +
     `- **Requests** is a Node process that reads one secret as often as the command has called Vault, ${POOL_SIZE} at a ` +
     'time. It can’t show that a command sends needless requests. For `uses` it lists the Deployments, and for ' +
@@ -65,6 +66,12 @@ export const commands: Scenario = {
     );
   },
 };
+
+function inputOf({ input }: Case, size: Size): { count: number; input: string } {
+  if (typeof input === 'string') return { count: 1, input };
+  const [count, noun] = [size[input[0]], input[1]];
+  return { count, input: `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}` };
+}
 
 /** Without a delay, the order of requests is a matter of chance, so their round trips aren't counted. */
 function quantitiesOf({ delayMs }: Row): Quantity[] {
@@ -122,8 +129,8 @@ async function measure(plane: ControlPlane, { name, role, dist }: Subject): Prom
   return values;
 }
 
-async function costsOf(stage: Stage, { prepare, input, delayMs }: Row): Promise<Cost[]> {
-  const [job, baseline] = await prepare(stage, stage.size[input[0]]);
+async function costsOf(stage: Stage, { prepare, count, delayMs }: Row): Promise<Cost[]> {
+  const [job, baseline] = await prepare(stage, count);
   const ours = await costOf(stage, job, delayMs);
   return [ours, await costOf(stage, baseline(ours), delayMs)];
 }
