@@ -58,18 +58,18 @@ test('only the controller has prom-client, in a file that it loads on demand', (
   const files = globSync('*.mjs', { cwd: DIST });
   const codeOf = (file: string) => readFileSync(join(DIST, file), 'utf8');
   const withLibrary = files.filter((file) => codeOf(file).includes('node_modules/prom-client/'));
-  assert.match(withLibrary.join(), /^kubernetes-vault\.start-controller-\w+\.mjs$/);
+  assert.match(withLibrary.join(), /^kubernetes-vault\.controller-\w+\.mjs$/);
   const references = files.flatMap((file) =>
     Array.from(
-      codeOf(file).matchAll(/(\w+\W*)"\.\/kubernetes-vault\.start-controller-/g),
+      codeOf(file).matchAll(/(\w+\W*)"\.\/kubernetes-vault\.controller-/g),
       ([, syntax]) => ({ file, syntax }),
     ),
   );
   assert.deepEqual(references, [{ file: 'kubernetes-vault.mjs', syntax: 'import(' }]);
 });
 
-test('the bundles of the init container are ASCII, which V8 keeps in half the memory', () => {
-  const files = globSync('kubernetes-vault-init*.mjs', { cwd: DIST });
+test('the bundles for Node are ASCII, which V8 keeps in half the memory', () => {
+  const files = globSync('*.mjs', { cwd: DIST, exclude: ['*.page.mjs'] });
   assert.ok(files.length > 1);
   for (const file of files) assert.ok(isAscii(readFileSync(join(DIST, file))), file);
 });

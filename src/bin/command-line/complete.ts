@@ -4,7 +4,6 @@
  */
 import type { Command, Option } from 'commander';
 import type { Environment } from '../../shared/base/user-text.ts';
-import { contextNames, withChoice } from '../../shared/kube/api/kubeconfig.ts';
 
 type Offer = readonly [value: string, description?: string];
 
@@ -26,10 +25,10 @@ export interface CompletionRequest {
 }
 
 /** Returns the line `files`, or the line `words` and then a line for each offer, with a tab before its description. */
-export function complete(
+export async function complete(
   { program, line, replaced }: CompletionRequest,
   environment: Environment,
-): string {
+): Promise<string> {
   const typed = splitWords(line, environment);
   // Variables may be set before the program's name.
   const start = typed.findIndex((word) => !/^\w+=/.test(word));
@@ -42,7 +41,7 @@ export function complete(
   if (expectsPath(position, current)) return 'files\n';
   const kept =
     replaced === undefined ? 0 : current.length - splitWords(replaced, environment).join('').length;
-  const offers = offersAt(position, current, variables)
+  const offers = (await offersAt(position, current, variables))
     .map(([value, description = '']) => [flag + value, description] as const)
     .filter(([value]) => value.startsWith(current) && !/\p{Cc}/u.test(value));
   return `words\n${offers.map(([value, about]) => `${value.slice(kept)}\t${about}\n`).join('')}`;
@@ -75,10 +74,17 @@ function expectsPath({ command, option }: Position, current: string): boolean {
   return command.registeredArguments[0]?.name() === 'input' && !current.startsWith('-');
 }
 
-function offersAt(position: Position, current: string, environment: Environment): Offer[] {
+async function offersAt(
+  position: Position,
+  current: string,
+  environment: Environment,
+): Promise<Offer[]> {
   const { command, operands, option, kubeconfig } = position;
   const plain = (values: readonly string[] = []) => values.map((value): Offer => [value]);
-  if (option?.long === '--context') return plain(contexts(withChoice(environment, { kubeconfig })));
+  if (option?.long === '--context') {
+    const { contexts } = await import('../parts/contexts.ts');
+    return plain(contexts(environment, kubeconfig));
+  }
   if (option !== undefined) return plain(option.argChoices);
   if (current.startsWith('-')) {
     const options = command.createHelp().visibleOptions(command);
@@ -98,15 +104,6 @@ function subcommand(command: Command | undefined, name: string): Command | undef
 function commandsOf(command: Command | undefined): Offer[] {
   const visible = command?.createHelp().visibleCommands(command) ?? [];
   return visible.map((one) => [one.name(), one.description()]);
-}
-
-/** A broken kubeconfig is reported when the command runs, and not in the middle of the user's line. */
-function contexts(environment: Environment): string[] {
-  try {
-    return contextNames(environment);
-  } catch {
-    return [];
-  }
 }
 
 /** A word as a shell reads it. The last quote may still be open. */

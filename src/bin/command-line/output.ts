@@ -1,7 +1,9 @@
 /** What the commands print. The controller's log takes another way: src/shared/telemetry/standard-output.ts. */
-import { writeFileSync } from 'node:fs';
+import { fstatSync, writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { codeOf, messageOf } from '../../shared/base/errors.ts';
+
+export const EXIT = { stopped: 0, failed: 1, badConfiguration: 2 } as const;
 
 /** Writes to the standard output, and ends the program if the text is lost. */
 export function print(text: string | Buffer): void {
@@ -24,6 +26,15 @@ export function complain(text: string): void {
   const { stderr } = process;
   if (stderr.listenerCount('error') === 0) stderr.on('error', () => {});
   stderr.write(text);
+}
+
+/**
+ * With `setup > FILE`, the shell has emptied the file already. Terraform would plan to destroy everything for an empty
+ * file, and an empty script would succeed. Both fail on this text.
+ */
+export function markFailedSetup(): void {
+  if (!fstatSync(process.stdout.fd).isFile()) return;
+  print('echo "kubernetes-vault setup failed. Print this file again." >&2\nexit 1\n');
 }
 
 function onLostOutput(error: unknown): void {

@@ -4,7 +4,7 @@ import { codeOf } from '../../shared/base/errors.ts';
 import { LOG_LEVELS, type LogLevel } from '../../shared/base/logger.ts';
 import { nearestName } from '../../shared/base/nearest-name.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
-import { whyUnreadable } from '../../shared/config/files.ts';
+import { whyUnreadable } from '../../shared/config/unreadable.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { withKubeconfigFlags } from './common-flags.ts';
 import { commandList, overview } from './overview.ts';
@@ -20,6 +20,8 @@ export type CommandLine = (Exclude<Chosen, WithConfig> | (WithConfig & ConfigSou
   /** Only if one of its flags is given. */
   readonly choice?: KubeconfigChoice;
 };
+
+export type CommandOf<Kind> = CommandLine & { readonly kind: Kind };
 
 interface ConfigSource {
   /** The path of the file, or the name of the variable. */

@@ -2,8 +2,8 @@
 
 import { messageOf } from '../../shared/base/errors.ts';
 import { text } from '../../shared/base/json.ts';
+import { checkChoice } from '../../shared/kube/api/check-choice.ts';
 import { choiceIn, withChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { checkChoice } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
 import { withAccessFile } from '../common/inputs/access-file.ts';
 import { readInputs } from '../common/inputs/all-inputs.ts';

@@ -5,7 +5,7 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { ReadFile } from '../../shared/base/user-text.ts';
-import { whyUnreadable } from '../../shared/config/files.ts';
+import { whyUnreadable } from '../../shared/config/unreadable.ts';
 import { VAULT_SECRET } from '../../shared/wire/vault-secret.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import { InputError } from '../common/manifests/input-error.ts';

@@ -3,7 +3,7 @@ import type { Readable } from 'node:stream';
 import { codeOf, messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { decodeUnicode, type ReadFile } from '../../shared/base/user-text.ts';
-import { whyUnreadable } from '../../shared/config/files.ts';
+import { whyUnreadable } from '../../shared/config/unreadable.ts';
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { SetupError, type SetupOptions } from '../common/access/options/options.ts';
 import { InputError } from '../common/manifests/input-error.ts';

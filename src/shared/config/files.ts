@@ -1,5 +1,5 @@
 import { type ClusterKeys, ClusterKeysError, parseClusterKeys } from '../base/cluster-keys.ts';
-import { codeOf, messageOf } from '../base/errors.ts';
+import { messageOf } from '../base/errors.ts';
 import {
   type ClientCertificateFiles,
   certificateBundle,
@@ -7,11 +7,11 @@ import {
   NoCertificatesError,
   UnfitKeyError,
 } from '../base/pem.ts';
-import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import type { ReadFile } from '../base/user-text.ts';
 import { type ConfigProblem, type Flaw, safeToQuote } from './problem.ts';
 import { file } from './schema/value-types.ts';
+import { whyUnreadable } from './unreadable.ts';
 import { positionOf, scalarAt, type YamlTree } from './yaml/tree.ts';
 
 /** The files whose content is needed at start. */
@@ -83,19 +83,4 @@ function adviceOnPem(error: unknown): string | undefined {
   return error.cause === undefined
     ? 'name a file with PEM certificates'
     : 'replace that certificate with an intact copy, or remove it';
-}
-
-const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: 'does not exist',
-  EACCES: 'is not readable by this process',
-  EPERM: 'is not readable by this process',
-  EISDIR: 'is a directory',
-  ENOTDIR: 'does not exist: a part of its path is a file',
-  ERR_INVALID_ARG_VALUE: 'has an invalid name',
-};
-
-/** Continues "the file …". */
-export function whyUnreadable(error: unknown): string {
-  const code = codeOf(error);
-  return REASONS[code] ?? `cannot be read (${sanitize(code)})`;
 }

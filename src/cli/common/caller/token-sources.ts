@@ -8,7 +8,7 @@ import {
   encodingProblem,
   type ReadFile,
 } from '../../../shared/base/user-text.ts';
-import { whyUnreadable } from '../../../shared/config/files.ts';
+import { whyUnreadable } from '../../../shared/config/unreadable.ts';
 
 export interface TokenSource {
   /** For messages, such as `the token helper /usr/local/bin/keychain`. */

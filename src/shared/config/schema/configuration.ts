@@ -1,6 +1,7 @@
 import * as z from 'zod/mini';
 import { DEFAULT_REVERSE_PORT } from '../../wire/push.ts';
 import { keyPath } from '../problem.ts';
+import { DEFAULT_STATUS_PORT } from '../status-port.ts';
 import { fileFormat } from './file-format.ts';
 import {
   approlePattern,
@@ -421,7 +422,6 @@ const CLUSTER = section('Only for `election: raft`: how the controllers communic
 });
 
 export const DEFAULT_HEALTH_PORT = 8_080;
-export const DEFAULT_STATUS_PORT = 9_180;
 export const DEFAULT_PEER_PORT = 45_680;
 
 const HEALTH = section('', {

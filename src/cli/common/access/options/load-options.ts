@@ -2,10 +2,10 @@
 import { dirname } from 'node:path';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import type { ReadFile } from '../../../../shared/base/user-text.ts';
-import { whyUnreadable } from '../../../../shared/config/files.ts';
 import { withoutConsequences } from '../../../../shared/config/load-settings.ts';
 import { type ConfigProblem, formatProblems, keyPath } from '../../../../shared/config/problem.ts';
 import { checkValues } from '../../../../shared/config/schema/check-values.ts';
+import { whyUnreadable } from '../../../../shared/config/unreadable.ts';
 import {
   isEmpty,
   parseTree,
