@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Secret } from '../../shared/base/secret.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
-import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
+import type { CallOptions, VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
 import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
@@ -170,4 +170,4 @@ export interface SecretRotation {
 }
 
 /** Runs a read of a KV secret when it is its turn, and returns the text of Vault's answer. */
-export type InKvTurn = (read: () => Promise<string>) => Promise<string>;
+export type InKvTurn = (read: (options: CallOptions) => Promise<string>) => Promise<string>;

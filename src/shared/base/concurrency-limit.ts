@@ -1,20 +1,18 @@
 export type InTurn = <T>(work: () => Promise<T>) => Promise<T>;
 
-/**
- * Returns a function that runs at most `max` tasks at a time, in order of arrival.
- * @param max a function if the limit can change when a task ends
- */
-export function concurrencyLimit(max: number | (() => number)): InTurn {
+/** Returns a function that runs at most `max` tasks at a time, in order of arrival. */
+export function concurrencyLimit(max: number): InTurn {
   const waiting: (() => void)[] = [];
   let running = 0;
-  const hasRoom = () => running < (typeof max === 'number' ? max : max());
   return async (work) => {
-    if (waiting.length === 0 && hasRoom()) running += 1;
+    if (running < max) running += 1;
     else await new Promise<void>((resolve) => waiting.push(resolve));
     try {
       return await work();
     } finally {
-      for (running -= 1; waiting.length > 0 && hasRoom(); running += 1) waiting.shift()?.();
+      const next = waiting.shift();
+      if (next === undefined) running -= 1;
+      else next();
     }
   };
 }

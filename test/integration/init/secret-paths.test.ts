@@ -56,6 +56,25 @@ test("a user's fields are values, whatever their names", async () => {
   }
 });
 
+test("an answer of KV version 2 saves the engine's lookup, but a copy of one proves nothing", async () => {
+  const copy = { data: V, metadata: { version: 3, created_time: '2026-01-01T00:00:00Z' } };
+  await post('old/data/copy', copy);
+  using pod = await realReader(vault);
+  const { vault: client } = pod.reader.access;
+  const { send } = client;
+  const sent: string[] = [];
+  client.send = (request, options) => {
+    sent.push(request.path);
+    return send(request, options);
+  };
+  const first = (await pod.answer('secret/data/shop/app')) ?? assert.fail();
+  await pod.answer('secret/shop/app');
+  assert.deepEqual(sent, ['secret/data/shop/app', 'secret/data/shop/app']);
+  assert.deepEqual(first.engine, await pod.reader.mounts.lookUp('secret/data/shop/app'));
+  const copied = (await pod.answer('old/data/copy')) ?? assert.fail();
+  assert.deepEqual([fieldsOf(copied), copied.engine?.kvVersion], [copy, 1]);
+});
+
 test("a secret can have the name of one of KV's own endpoints", async () => {
   using pod = await realReader(vault);
   for (const name of ['config', 'delete/a', 'destroy/a', 'undelete/a', 'metadata/a', 'subkeys/a']) {

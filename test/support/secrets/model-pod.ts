@@ -184,8 +184,9 @@ export class ModelPod implements Disposable {
     const clock = processClock(this.#clock);
     let isAlive = true;
     const vault: VaultClient = {
-      send: async (request) => {
-        const answer = isAlive && (await this.#vault.client.send(request).catch((error) => error));
+      send: async (request, options) => {
+        const answer =
+          isAlive && (await this.#vault.client.send(request, options).catch((error) => error));
         if (!isAlive) return await new Promise(() => {});
         this.onAnswer?.(request, answer);
         if (answer instanceof Error) throw answer;

@@ -53,6 +53,11 @@ export function secretVersionOf(answer: Exchange): KvVersion | undefined {
   return version === undefined || createdAt === undefined ? undefined : { version, createdAt };
 }
 
+/** A secret of KV version 1 can hold a copy of such an answer, but then comes with a duration. */
+export function provesKvV2(answer: Exchange): boolean {
+  return secretVersionOf(answer) !== undefined && !answer.json['lease_duration'];
+}
+
 /**
  * Serializes an answer so that two reads can be compared. It leaves out what differs on every read: the request ID, and
  * the `ttl` of a static role.

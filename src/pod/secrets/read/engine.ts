@@ -1,5 +1,6 @@
 import { type Fields, fields } from '../../../shared/base/json.ts';
 import type { KvPath } from '../../../shared/wire/versions.ts';
+import { looksLikeAction } from './request.ts';
 
 /** A secrets engine or an auth method, as Vault describes it. */
 export interface Engine {
@@ -59,6 +60,18 @@ function findMountPrefix(path: string, reportedMount: string): string | undefine
   const withoutAuth = path.replace(/(?<=^|\/)auth\//, '');
   const method = suffixes.find((suffix) => withoutAuth.startsWith(suffix));
   return method && path.slice(0, method.length + 'auth/'.length);
+}
+
+/**
+ * Returns the engine that a path such as `secret/data/shop` suggests. An answer in the form of KV version 2 proves it,
+ * because the mount then ends before a `data/`. So a path with two of them suggests nothing.
+ */
+export function likelyEngine(path: string): Engine | undefined {
+  const [first, ...rest] = path.split('/');
+  // The cubbyhole would return a copy of such an answer in just that form.
+  if (first === 'cubbyhole' || looksLikeAction(path)) return undefined;
+  const isLikely = rest.length > 1 && rest.lastIndexOf('data') === 0;
+  return isLikely ? { type: 'kv', mount: `${first}/`, namespace: '', kvVersion: 2 } : undefined;
 }
 
 /** Returns the part of a path after the mount, such as `creds/shop`. */

@@ -38,6 +38,11 @@ export class Mounts {
     return [...this.#engines.values()].find((engine) => serves(engine, path));
   }
 
+  /** Caches an engine that an answer has proved, so that it needs no lookup. */
+  remember(engine: Engine): void {
+    if (engine.mount !== undefined) this.#engines.set(engine.mount, engine);
+  }
+
   /**
    * Returns the engine of a path, and asks Vault only if the mount is not cached.
    * @param isVaultUp whether Vault has just answered another request, so that a failure means the endpoint is blocked

@@ -16,8 +16,8 @@ import { InitError } from '../../../shared/wire/termination.ts';
 import type { RetryDeps } from '../../base/retry.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
 import { tokenRestriction } from '../../credential/renewal.ts';
-import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
-import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
+import { isRotationPending, kvVersionOf, provesKvV2, type SecretAnswer } from './answer.ts';
+import { type Engine, isReservedInKvV2, likelyEngine, pathsToRead } from './engine.ts';
 import { type KeptVersions, readKeptVersion } from './kept-versions.ts';
 import { Mounts } from './mounts.ts';
 import {
@@ -223,8 +223,7 @@ export class SecretReader {
       if (previous !== undefined) checkEngineCompatible(requested, previous, engine);
       return this.#readWithFallback(requested, engine, timeoutMs).catch(vaultFailure);
     };
-    const assumed = (await this.mounts.find(path)) ?? previous?.engine;
-    let result = await readFrom(assumed);
+    let [assumed, result] = await this.#findEngineAndRead(path, previous, readFrom);
     if (isVaultError(result) && !isDeniedOrMissing(result)) throw result;
     if (isVaultError(result) && result.kind === 'missing' && !previous && !engineMismatch(result)) {
       const now = this.#deps.clock.now();
@@ -244,6 +243,25 @@ export class SecretReader {
     if (engine?.kvVersion !== assumed?.kvVersion) result = await readFrom(engine);
     if (isVaultError(result)) throw result;
     return result;
+  }
+
+  /** Saves the lookup of the engine if the secret's own answer can show it. */
+  async #findEngineAndRead(
+    path: string,
+    previous: SecretAnswer | undefined,
+    readFrom: (engine: Engine | undefined) => Promise<SecretAnswer | VaultError>,
+  ): Promise<[Engine | undefined, SecretAnswer | VaultError]> {
+    const likely = previous || this.mounts.cached(path) ? undefined : likelyEngine(path);
+    const first = likely && (await readFrom(likely));
+    if (likely && first && !isVaultError(first) && provesKvV2(first)) {
+      this.mounts.remember(likely);
+      return [likely, first];
+    }
+    if (isVaultError(first) && first.retryable) throw first;
+    const engine = (await this.mounts.find(path)) ?? previous?.engine;
+    if (!first || pathsToRead(path, engine).at(-1) !== path)
+      return [engine, await readFrom(engine)];
+    return [engine, isVaultError(first) ? first : this.#sender.answerOf({ ...first, engine })];
   }
 
   /**

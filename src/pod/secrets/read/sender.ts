@@ -3,14 +3,14 @@ import { type Fields, isObject } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { Secret } from '../../../shared/base/secret.ts';
 import { OversizeError } from '../../../shared/vault/client/http-round-trip.ts';
-import { parseFields } from '../../../shared/vault/client/vault-client.ts';
+import { type CallOptions, parseFields } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import type { RetryDeps } from '../../base/retry.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
 import { keepDigits, namespaceOf, type SecretAnswer } from './answer.ts';
 import type { Engine } from './engine.ts';
-import { isOneTimeCode, lifetimeOf } from './lifetime.ts';
+import { type Exchange, isOneTimeCode, lifetimeOf } from './lifetime.ts';
 import { looksLikeKv, type SecretRequest } from './request.ts';
 
 const MIN_TIMEOUT_MS = 10_000;
@@ -55,14 +55,13 @@ export class SecretSender {
     const { vault, login, inKvTurn } = this.#access;
     const { path, query, args } = request;
     const name = `${args === undefined ? 'read' : 'write'} ${sanitize(path)}`;
-    const unusable = (reason: string, cause?: Error) =>
-      new InitError('secret-unusable', `${sanitize(path)} ${reason}`, cause && { cause });
     const read = { name, method: 'GET', path, query, token: login.token } as const;
     const isKv = engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;
     let date = Number.NaN;
     this.requestCount += 1;
-    const ask = () =>
+    const ask = (options?: CallOptions) =>
       vault.send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
+        ...options,
         deadlineMs: isKv ? MIN_TIMEOUT_MS : boundedTimeout(timeoutMs),
         onDate(header) {
           date = Date.parse(header);
@@ -71,13 +70,21 @@ export class SecretSender {
     const text = await (isKv && inKvTurn ? inKvTurn(ask) : ask()).catch(vaultFailure);
     if (isVaultError(text))
       throw text.cause instanceof OversizeError
-        ? unusable(UNUSABLE_REASONS.tooLarge, text.cause)
+        ? unusable(path, UNUSABLE_REASONS.tooLarge, text.cause)
         : text;
-    if (PLAIN_TEXT.test(text)) throw unusable(UNUSABLE_REASONS.plainText);
+    if (PLAIN_TEXT.test(text)) throw unusable(path, UNUSABLE_REASONS.plainText);
     const { data, auth }: Fields = text === '' ? {} : parseFields(name, text).values;
-    if (!isObject(data ?? auth)) throw unusable(UNUSABLE_REASONS.empty);
-    const exchange = { request, engine, json: JSON.parse(text, keepDigits) };
-    if (isOneTimeCode(exchange)) throw unusable(UNUSABLE_REASONS.oneTimeCode);
+    if (!isObject(data ?? auth)) throw unusable(path, UNUSABLE_REASONS.empty);
+    return this.answerOf({ request, engine, json: JSON.parse(text, keepDigits) }, date);
+  }
+
+  /**
+   * @param date the time in the response's Date header
+   * @throws InitError if the answer cannot become a file
+   */
+  answerOf(exchange: Exchange, date: number = Number.NaN): SecretAnswer {
+    if (isOneTimeCode(exchange))
+      throw unusable(exchange.request.path, UNUSABLE_REASONS.oneTimeCode);
     const lifetime = lifetimeOf(exchange, this.#timeAtVault(date));
     const endsAt = this.#deps.clock.now() + lifetime.ms;
     return { ...exchange, namespace: namespaceOf(exchange), lifetime, endsAt };
@@ -100,6 +107,10 @@ export class SecretSender {
     // Without a Date header, `skewMs` is NaN and the node's time is used.
     return skewMs > 2_000 ? date : now;
   }
+}
+
+function unusable(path: string, reason: string, cause?: Error): InitError {
+  return new InitError('secret-unusable', `${sanitize(path)} ${reason}`, cause && { cause });
 }
 
 export function boundedTimeout(ms: number): number {

@@ -2,6 +2,7 @@ import { type ClientRequest, request as httpRequest, type IncomingMessage } from
 import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
+import type { InTurn } from '../../base/concurrency-limit.ts';
 import { connectionRemedy, failedConnection } from '../../base/connection-problem.ts';
 import { codeOf } from '../../base/errors.ts';
 import { followNode } from '../../base/other-node.ts';
@@ -12,6 +13,7 @@ import type { VaultReason } from './vault-reason.ts';
 
 /** Far above any documented answer: five times a CA bundle of a hundred certificates. */
 const MAX_ANSWER_MIB = 1;
+const MAX_SMALL_ANSWER_BYTES = 64 * 1024;
 
 interface HttpCall {
   readonly method: 'GET' | 'POST' | 'DELETE';
@@ -23,6 +25,8 @@ interface HttpCall {
   /** For the TCP and TLS handshakes of a new connection, without DNS. By default, only the deadline limits them. */
   readonly connectMs?: number | undefined;
   readonly maxAnswerMiB?: number | undefined;
+  /** The rest of a large answer is received in a turn. Until then, TCP keeps it at the sender. */
+  readonly inLargeTurn?: InTurn | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Whether the next request should go to another node after this answer, as it does after a failure. */
   readonly leavesNode?: (answer: HttpAnswer) => boolean;
@@ -97,7 +101,10 @@ export function roundTrip(clock: Clock, agents: VaultAgents, call: HttpCall): Pr
     resolve(answer);
   };
 
-  request.once('response', (response) => read(response, address, maxAnswerMiB, answered, fail));
+  request.once('response', (response) => {
+    read(response, address, maxAnswerMiB, answered, fail);
+    if (call.inLargeTurn) holdIfLarge(response, call.inLargeTurn);
+  });
   request.on('error', fail);
   const withinMs = deadlineAt - clock.now();
   const stopTimer = clock.callAt(deadlineAt, () => late(withinMs));
@@ -166,6 +173,20 @@ function read(
     done({ origin, status, location, index, date, retryAfter, body });
   });
   response.on('error', fail);
+}
+
+function holdIfLarge(response: IncomingMessage, inTurn: InTurn): void {
+  const closed = new Promise((resolve) => response.once('close', resolve));
+  let size = 0;
+  response.on('data', function count(chunk: Buffer) {
+    size += chunk.length;
+    if (size <= MAX_SMALL_ANSWER_BYTES) return;
+    response.off('data', count).pause();
+    void inTurn(() => {
+      response.resume();
+      return closed;
+    });
+  });
 }
 
 const OTHER_CA =

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import type { InTurn } from '../../base/concurrency-limit.ts';
 import type { Patience } from '../../base/patience.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { Secret } from '../../base/secret.ts';
@@ -62,6 +63,8 @@ export interface CallOptions {
   readonly deadlineMs?: number;
   /** 1 by default, and more for a list of mounts. A command that lists all of Vault's tokens or entities needs more too. */
   readonly maxAnswerMiB?: number;
+  /** Limits how many large answers are received at once. The wait for a turn counts toward the deadline. */
+  readonly inLargeTurn?: InTurn;
   readonly signal?: AbortSignal;
   /** Gets the Date header of the answer: the time by Vault's clock. */
   readonly onDate?: (date: string) => void;
@@ -88,7 +91,7 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
   const gateway = gatewayHeaders(options.headers);
   let last = { index: '', until: 0 };
   const send = async (request: VaultRequest, callOptions: CallOptions = {}) => {
-    const { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate, onIndex } = callOptions;
+    const { deadlineMs = DEFAULT_DEADLINE_MS, inLargeTurn, signal, onDate, onIndex } = callOptions;
     const { name, method, path } = request;
     const maxAnswerMiB =
       callOptions.maxAnswerMiB ?? (MOUNT_LISTS.includes(path) ? MAX_MOUNT_LIST_MIB : undefined);
@@ -102,7 +105,7 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     const body = request.body === undefined ? undefined : encodeBody(request.body);
     const secrets = [...secretsOf(request, token), ...gateway.secrets];
     const leaves = (answer: HttpAnswer) => leavesNode(errorOfAnswer(name, answer, secrets, path));
-    const call = { method, body, maxAnswerMiB, signal, leavesNode: leaves };
+    const call = { method, body, maxAnswerMiB, inLargeTurn, signal, leavesNode: leaves };
     const attempt = async (deadlineAt: number, connectMs: number | undefined) => {
       const sendWith = (more: Readonly<Record<string, string>>) =>
         exchange(request, secrets, urlOf(address, request), (url) => {

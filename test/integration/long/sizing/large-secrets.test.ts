@@ -31,7 +31,6 @@ async function startPod(count: number, line: typeof asField, hasSidecar: boolean
   const [files, state] = [join(volumes, 'files'), join(volumes, 'state')];
   for (const folder of [files, state]) mkdirSync(folder);
   const { command, args } = stack.use(new Container(LIMIT_MIB)).node([]);
-  // Small secrets come first, because the container then reads more of the large ones at once.
   const small = ['a', 'b', 'c', 'd'].map((name) => `small-${name}`);
   for (const name of small) await rig.put(`shop/${name}`, { value: 'small' });
   const names = [...small, ...namesOf(count)].slice(0, 100);

@@ -34,6 +34,7 @@ async function render(body: string, { isSequential, uses = 0, deadlineMs, prepar
   const vault = new ModelVault(clock);
   for (const at of [...NUMBERS, 99])
     vault.kv.set(`s${at}`, { a: `${at}`, odd: at % 2 ? 'yes' : '', next: `${(at + 7) % 20}` });
+  vault.kvMetadata = { created_time: '2026-01-01T00:00:00Z' };
   prepare?.(vault);
   const counts = { roundTrips: 0, open: 0, mostAtOnce: 0 };
   const { send } = vault.client;
@@ -81,15 +82,15 @@ for (const [form, body] of Object.entries({
   ).join(''),
   'in a range over their names': `{{range list ${NUMBERS.join(' ')}}}${computed}{{end}}`,
 })) {
-  test(`20 secrets ${form} take three round trips, after the engine and the condition`, async () => {
+  test(`20 secrets ${form} take two round trips, after the condition`, async () => {
     const { result, reads, roundTrips, mostAtOnce } = await render(body);
     assert.deepEqual(
       { result, reads, roundTrips, mostAtOnce },
       {
         result: { text: NUMBERS.join('') },
         reads: NUMBERS.map(String),
-        roundTrips: 5,
-        mostAtOnce: 8,
+        roundTrips: 3,
+        mostAtOnce: 16,
       },
     );
   });

@@ -7,19 +7,21 @@ import { virtualClock } from '../../../../support/virtual-clock.ts';
 
 const NAMES = Array.from({ length: 24 }, (_, index) => `secret-${index}`);
 
-/** Starts a pod whose KV secrets each take this long to arrive. */
-async function startWithDelay(delayMs: number, first = 'one') {
+/** Starts a pod whose KV secrets each take this long to arrive. Large ones need a turn for that. */
+async function startWithDelay(delayMs: number, areLarge = false) {
   const clock = virtualClock();
   const vault = new ModelVault(clock);
   for (const name of NAMES) vault.kv.set(name, { a: 'one' });
-  vault.kv.set('secret-0', { a: first });
   const { send } = vault.client;
   const reads = { open: 0, mostAtOnce: 0 };
-  vault.client.send = async (request) => {
-    if (!request.path.startsWith('secret/data/')) return await send(request);
+  const receive = async () => {
     reads.mostAtOnce = Math.max(reads.mostAtOnce, ++reads.open);
     await pause(clock, delayMs);
     reads.open -= 1;
+  };
+  vault.client.send = async (request, options) => {
+    if (request.path.startsWith('secret/data/'))
+      await (areLarge ? options?.inLargeTurn?.(receive) : receive());
     return await send(request);
   };
   const secrets = NAMES.map((name) => `${name} = secret/data/${name}#a`).join('\n');
@@ -28,13 +30,12 @@ async function startWithDelay(delayMs: number, first = 'one') {
   return { mostAtOnce: reads.mostAtOnce, isReady: pod.isReady };
 }
 
-test('a pod reads eight small KV secrets at a time', async () => {
-  assert.deepEqual(await startWithDelay(100), { mostAtOnce: 8, isReady: true });
+test('a pod reads 16 small KV secrets at a time', async () => {
+  assert.deepEqual(await startWithDelay(100), { mostAtOnce: 16, isReady: true });
 });
 
-test('a pod that has a large KV secret reads four at a time', async () => {
-  const large = 'x'.repeat(100_000);
-  assert.deepEqual(await startWithDelay(100, large), { mostAtOnce: 4, isReady: true });
+test('a pod receives four large KV secrets at a time', async () => {
+  assert.deepEqual(await startWithDelay(100, true), { mostAtOnce: 4, isReady: true });
 });
 
 test('slow reads delay the next ones by only a second', async () => {
