@@ -14,8 +14,8 @@ noticedBy('unit/pod/login/push/target', {}, [
   {
     title: 'lets a push choose the Vault despite VAULT_ADDR',
     file: 'src/pod/login/push/target.ts',
-    from: 'fixedVault === undefined',
-    to: 'true',
+    from: 'fixed !== undefined',
+    to: 'false',
   },
 ]);
 

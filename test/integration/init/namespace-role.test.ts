@@ -5,11 +5,14 @@ import { test } from 'node:test';
 import { Secret } from '../../../src/shared/base/secret.ts';
 import { withGrant } from '../../../src/shared/wire/grant.ts';
 import type { Push } from '../../../src/shared/wire/push.ts';
+import { serveHttp } from '../../embedded/http-server.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { messageFor } from '../../support/messages.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { forwardTo } from '../../support/servers/forward.ts';
+import { until } from '../../support/until.ts';
 import {
   NAMESPACE_ROLE,
   namespaceRolesOn,
@@ -74,6 +77,61 @@ test('the pod logs in with the push and its service account, and shows the role_
   const { data } = await vault.request<RoleId>('GET', 'auth/pods/role/shop/role-id');
   const saved = readFileSync(state.file('token.json'), 'utf8');
   assert.ok(!(container.printed + container.file('vault-token') + saved).includes(data.role_id));
+});
+
+/** Starts a pod, and returns once Vault has answered its attempt to read the role_id. */
+async function waitingPod(environment: object = {}) {
+  await using stack = new AsyncDisposableStack();
+  const forwarder = stack.use(forwardTo(vault.addr));
+  const answered: string[] = [];
+  const proxy = await serveHttp((request, responder) => {
+    const end = () => {
+      answered.push(request.url.replace('/v1/', ''));
+      responder.end();
+    };
+    forwarder.handler(request, { ...responder, end });
+  }, {});
+  stack.defer(() => proxy.stop());
+  const container = stack.use(await start({ VAULT_ADDR: proxy.url, ...environment }));
+  await until('the role_id was asked for', () => answered.length === 2);
+  const early = answered.splice(0);
+  const started = stack.move();
+  return { container, early, answered, [Symbol.asyncDispose]: () => started.disposeAsync() };
+}
+
+const ROLE_ID = ['auth/accounts/login', 'auth/pods/role/shop/role-id'];
+const [LOOKUP, UNWRAP, LOGIN] = ['sys/wrapping/lookup', 'sys/wrapping/unwrap', 'auth/pods/login'];
+const READ = 'secret/data/apps/shop/db';
+const WITH_DATA = { VAULT_SECRETS: `password = ${READ}#password`, WRITE_TOKEN: 'true' };
+
+test('a pod that has waited needs four requests after its push', async () => {
+  const push = await pushFor('shop');
+  await using pod = await waitingPod(WITH_DATA);
+  assert.match(await answerOf(pod.container, push), /^exchanged/);
+  assert.deepEqual([pod.early, pod.answered], [ROLE_ID, [LOOKUP, UNWRAP, LOGIN, READ]]);
+});
+
+test('a role that is created while the pod waits is read before the unwrap', async () => {
+  await vault.request('DELETE', 'auth/pods/role/shop');
+  await using pod = await waitingPod(WITH_DATA);
+  assert.match(await answerOf(pod.container, await pushFor('shop')), /^exchanged/);
+  assert.deepEqual(pod.answered, [LOOKUP, ...ROLE_ID, UNWRAP, LOGIN, READ]);
+});
+
+test('a role that is replaced while the pod waits needs no second push', async () => {
+  await pushFor('shop');
+  await using pod = await waitingPod(WITH_DATA);
+  await vault.request('DELETE', 'auth/pods/role/shop');
+  assert.match(await answerOf(pod.container, await pushFor('shop')), /^exchanged/);
+  assert.deepEqual(pod.answered, [LOOKUP, UNWRAP, LOGIN, ...ROLE_ID, LOGIN, READ]);
+});
+
+test('a secret_id that Vault refuses is tried once, because failures lock the role', async () => {
+  const push = await pushFor('shop', { secret_id_bound_cidrs: '192.0.2.0/24' });
+  await using pod = await waitingPod();
+  assert.match(await answerOf(pod.container, push), /^login-refused, used/);
+  assert.equal(pod.answered.filter((path) => path === LOGIN).length, 1);
+  await vault.request('DELETE', 'auth/pods/role/shop');
 });
 
 test('a refused service account leaves the push unused, and the token file is read again', async () => {

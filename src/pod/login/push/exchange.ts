@@ -6,29 +6,23 @@ import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Secret } from '../../../shared/base/secret.ts';
-import {
-  type CallOptions,
-  DEFAULT_DEADLINE_MS,
-} from '../../../shared/vault/client/vault-client.ts';
-import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
+import { DEFAULT_DEADLINE_MS } from '../../../shared/vault/client/vault-client.ts';
+import { FinalVaultError, isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import { type Unwrapped, unwrapSecretId } from '../../../shared/vault/secret-id.ts';
-import { loginAppRole } from '../../../shared/vault/token.ts';
+import { type ClientToken, loginAppRole } from '../../../shared/vault/token.ts';
 import { type Answer, withReason } from '../../../shared/wire/push-answer.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { type RetryDeps, retryUntilDeadline } from '../../base/retry.ts';
 import type { OwnPod } from '../../context/pod.ts';
 import type { Credential } from '../../credential/credential-files.ts';
 import type { Settings } from '../../settings/settings.ts';
-import { failedRequest, type PendingPush, refusal, TOKEN_GONE } from './push-selector.ts';
-import type { Target } from './target.ts';
+import { failedRequest, type PendingPush, TOKEN_GONE } from './push-selector.ts';
+import type { RoleIdSource } from './role-id.ts';
 
 type ExchangeDeps = RetryDeps & Pick<OwnPod, 'onLoginRequest'>;
 
 interface ExchangeSettings extends Pick<Settings, 'mode'> {
-  /**
-   * The role_id, or a function that fetches it. The function throws RetryableVaultError, or InitError if Vault refuses.
-   */
-  readonly roleId: string | ((target: Target, options: CallOptions) => Promise<Secret>);
+  readonly roleId: string | RoleIdSource;
 }
 
 /** How far an exchange has come, which decides the answer to the push if a step fails. */
@@ -76,23 +70,54 @@ async function unwrapAndLogIn(
   const { token, ttl } = pending.push;
   const { secrets } = progress;
   if (mode === 'wrapped-secret-id') return { kind: mode, wrappingToken: token, ttlSeconds: ttl };
-  // The role_id is fetched before the unwrap, so that a mistake in Vault's setup leaves the wrapping token unused. It
-  // cannot be fetched before the push, because the controller may create the role only just before it pushes.
-  const roleId =
-    typeof source === 'string'
-      ? source
-      : await retryUntilDeadline(
-          deps,
-          { deadlineAt: stepDeadline(deps, pending), secrets },
-          (options) => source(pending.target, options),
-        );
+  // The role_id is fetched before the unwrap, so that a mistake in Vault's setup leaves the wrapping token unused.
+  const getRoleId = () => roleIdFrom(source, deps, pending, secrets);
+  const { roleId, isEarly } = await getRoleId();
   const unwrapped = await unwrap(deps, pending, progress);
   if ('result' in unwrapped) return unwrapped;
-  const { secretId, accessor, uses } = unwrapped;
+  const { secretId, accessor } = unwrapped;
   if (mode === 'secret-id') return { kind: mode, secretId, accessor };
   progress.tokenUsed = true;
   secrets.push(secretId);
+  const logIn = loginWith(deps, pending, unwrapped, secrets);
+  const login = await logIn(roleId).catch(async (error: unknown) => {
+    if (!isEarly || !(error instanceof FinalVaultError)) throw error;
+    // The role may have been replaced while the pod waited. A login with its old role_id hasn't used up the secret_id.
+    const current = (await getRoleId()).roleId;
+    if (textOf(current) === textOf(roleId)) throw error;
+    return await logIn(current);
+  });
+  return { kind: mode, token: login };
+}
 
+type RoleId = string | Secret;
+
+function textOf(roleId: RoleId): string {
+  return typeof roleId === 'string' ? roleId : roleId.reveal();
+}
+
+/** `isEarly` tells whether the role_id may have been read before the push. */
+async function roleIdFrom(
+  source: ExchangeSettings['roleId'],
+  deps: RetryDeps,
+  pending: PendingPush,
+  secrets: readonly Secret[],
+): Promise<{ roleId: RoleId; isEarly: boolean }> {
+  if (typeof source === 'string') return { roleId: source, isEarly: false };
+  const retry = { deadlineAt: stepDeadline(deps, pending), secrets };
+  return await retryUntilDeadline(deps, retry, async (options) => {
+    const early = await source.takeEarly();
+    return { roleId: early ?? (await source.fetch(options)), isEarly: early !== undefined };
+  });
+}
+
+/** Returns a function that logs in with the secret_id. */
+function loginWith(
+  deps: ExchangeDeps,
+  pending: PendingPush,
+  { secretId, uses }: Unwrapped,
+  secrets: readonly Secret[],
+): (roleId: RoleId) => Promise<ClientToken> {
   // A login whose response was lost may have used up the secret_id. Another login would then fail, and after five
   // failures Vault locks the role for all pods (user lockout). So `onResponseLost` allows a retry only while uses are
   // left. In Vault, 0 uses means unlimited.
@@ -102,13 +127,14 @@ async function unwrapAndLogIn(
     return usesLeft > 0;
   };
   const { vault, mount } = pending.target;
-  const retry = { deadlineAt: stepDeadline(deps, pending), secrets, onResponseLost };
-  const login = await retryUntilDeadline(deps, retry, (options) => {
-    const response = loginAppRole(vault, { mount, roleId, secretId }, options);
-    deps.onLoginRequest?.({ vault, response });
-    return response;
-  });
-  return { kind: mode, token: login };
+  return (roleId) => {
+    const retry = { deadlineAt: stepDeadline(deps, pending), secrets, onResponseLost };
+    return retryUntilDeadline(deps, retry, (options) => {
+      const response = loginAppRole(vault, { mount, roleId, secretId }, options);
+      deps.onLoginRequest?.({ vault, response });
+      return response;
+    });
+  };
 }
 
 /** Each step gets the time for one whole request, even if a slow Vault has used up the push's time on earlier steps. */
@@ -147,7 +173,8 @@ async function unwrap(
 function errorAnswer(error: unknown, { tokenUsed, secrets }: Progress): Answer {
   if (error instanceof InitError) {
     const { message, diagnosis } = error;
-    return { ...refusal('login-refused', message), ...(diagnosis.cause && withReason(diagnosis)) };
+    const details = diagnosis.cause && withReason(diagnosis);
+    return { result: 'login-refused', reason: message, ...details, tokenUsed };
   }
   if (!isVaultError(error)) throw error;
   const result = error.retryable ? 'vault-unreachable' : 'login-refused';

@@ -16,8 +16,8 @@ import { exchange } from './exchange.ts';
 import { forgetMissingControllers, reportMissingControllers } from './missing-controllers.ts';
 import { PUSH_PATH, pushEndpoint } from './push-endpoint.ts';
 import { type AcceptedPush, PushSelector } from './push-selector.ts';
-import { fetchRoleId } from './role-id.ts';
-import { targetResolver } from './target.ts';
+import { startFetchingRoleId } from './role-id.ts';
+import { fixedTarget, targetResolver } from './target.ts';
 
 /** A client that does not read its answer delays the pod by at most this long. */
 const FLUSH_TIMEOUT_MS = 2_000;
@@ -42,14 +42,17 @@ export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
   const { log, settings } = pod;
   const { mode, serviceAccountLogin } = settings;
   // A pod that uses its namespace's role has no VAULT_ROLE_ID, and reads the role_id with its service account.
+  const fixed = fixedTarget(pod);
+  const ended = new AbortController();
+  using _ = { [Symbol.dispose]: () => ended.abort() };
   const roleId =
-    serviceAccountLogin === undefined
-      ? settings.roleId
-      : fetchRoleId.bind(null, pod, serviceAccountLogin);
+    serviceAccountLogin && fixed
+      ? startFetchingRoleId(pod, serviceAccountLogin, fixed, ended.signal)
+      : settings.roleId;
   const selector = new PushSelector({
     ...pod,
     // The target is the Vault server for a push. There, the push's wrapping token is looked up without being used.
-    resolveTarget: targetResolver(pod),
+    resolveTarget: targetResolver(pod, fixed),
     lookUp: ({ push, target }, options) => checkToken(push, target, log, options),
   });
 

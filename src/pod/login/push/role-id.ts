@@ -8,12 +8,39 @@ import type { ServiceAccountLogin } from '../../settings/login-settings.ts';
 import { requestToken } from '../service-account.ts';
 import type { Target } from './target.ts';
 
+/** Gets the role_id of a namespace's AppRole. Both functions throw RetryableVaultError, or InitError if Vault refuses. */
+export interface RoleIdSource {
+  /** Returns the role_id that was read while the pod waited, and does so only once. */
+  takeEarly(): Promise<Secret | undefined> | undefined;
+  fetch(options: CallOptions): Promise<Secret>;
+}
+
+/**
+ * Makes one attempt at once, which also opens the connection to Vault before the push arrives. A refusal means nothing
+ * yet, because the controller may create the role only just before it pushes.
+ */
+export function startFetchingRoleId(
+  pod: Pick<OwnPod, 'readFile' | 'log'>,
+  serviceAccountLogin: ServiceAccountLogin,
+  target: Target,
+  signal: AbortSignal,
+): RoleIdSource {
+  const fetch = fetchRoleId.bind(null, pod, serviceAccountLogin, target);
+  const early = fetch({ signal }).catch((error: unknown) => {
+    if (error instanceof InitError) return undefined;
+    throw error;
+  });
+  early.catch(() => {});
+  const untaken = [early];
+  return { takeEarly: () => untaken.pop(), fetch };
+}
+
 /**
  * Reads the role_id of a namespace's AppRole, after logging in with the pod's service account. The controllers can
  * create a secret_id but cannot read the role_id, so a login to the AppRole needs both them and the service account.
  * @throws RetryableVaultError, or InitError if Vault refuses
  */
-export async function fetchRoleId(
+async function fetchRoleId(
   pod: Pick<OwnPod, 'readFile' | 'log'>,
   serviceAccountLogin: ServiceAccountLogin,
   { vault, mount, role }: Target,

@@ -20,19 +20,25 @@ export interface Target extends VaultConnection, Pick<FixedVault, 'namespace' | 
   release(): void;
 }
 
-/**
- * Returns a function that gives the target of a push: the Vault in VAULT_ADDR if that is set, or else the Vault that
- * the push names. The function throws BadPushError if the push names no usable Vault.
- */
-export function targetResolver(deps: ConnectionDeps): (push: Push) => Target {
-  // The Vault settings in the pod's manifest override those in a push.
+/** Returns the Vault in VAULT_ADDR, if that is set. The settings in the pod's manifest override those in a push. */
+export function fixedTarget(deps: ConnectionDeps): Target | undefined {
   const { fixedVault } = deps.settings;
-  if (fixedVault === undefined) {
-    const connect = vaultConnector(deps);
-    return (push) => targetFromPush(push, connect);
-  }
-  const target = { ...fixedVault, ...connectToFixedVault(deps, fixedVault), release: () => {} };
-  return () => target;
+  return (
+    fixedVault && { ...fixedVault, ...connectToFixedVault(deps, fixedVault), release: () => {} }
+  );
+}
+
+/**
+ * Returns a function that gives the target of a push: the fixed one, or else the Vault that the push names. The
+ * function throws BadPushError if the push names no usable Vault.
+ */
+export function targetResolver(
+  deps: ConnectionDeps,
+  fixed = fixedTarget(deps),
+): (push: Push) => Target {
+  if (fixed !== undefined) return () => fixed;
+  const connect = vaultConnector(deps);
+  return (push) => targetFromPush(push, connect);
 }
 
 function targetFromPush(push: Push, connect: Connect): Target {
