@@ -7,7 +7,7 @@ import {
   seemsToRequest,
 } from '../../../src/cli/common/lint/unrendered/templates.ts';
 import { checkWorkloads } from '../../../src/cli/common/lint/workloads.ts';
-import { parseManifest } from '../../../src/cli/common/manifests/manifests.ts';
+import { parseForEditing, parseManifest } from '../../../src/cli/common/manifests/manifests.ts';
 import { planApp } from '../../../src/cli/common/readers/plan-app.ts';
 import { findUses } from '../../../src/cli/common/references/uses.ts';
 import { translate } from '../../../src/cli/convert/template.ts';
@@ -89,7 +89,7 @@ for (const value of UNRENDERED)
 
 test('inject: a new item in a long list', () =>
   assertLinear('it', 3_000, (count) => {
-    const manifest = parseManifest(`a:\n${times(count, (index) => `- id: a${index}\n`)}`, 'f');
+    const manifest = parseForEditing(`a:\n${times(count, (index) => `- id: a${index}\n`)}`, 'f');
     const list = manifest.objects[0]?.['a'];
     assert.ok(Array.isArray(list));
     list.unshift(...many(count, (index) => ({ id: `b${index}` })));

@@ -73,6 +73,7 @@ export function helmTemplate(
     const [output, failure] = await promise;
     const input = { kind: 'chart', path: chart, values: foundValues } as const;
     const source = { file: "Helm's output", text: output, input };
-    return { source, objects: parseManifest(output, source.file, input).objects, failure };
+    const { objects, isLossless } = parseManifest(output, source.file, input);
+    return { source: { ...source, isLossless }, objects, failure };
   };
 }

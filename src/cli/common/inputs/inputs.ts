@@ -86,8 +86,9 @@ export async function readKustomization(
     limits: discovery?.limits,
     loadsOuterFiles,
   });
-  const sources = [source, ...filesOfKustomization(folder)];
-  return { ...renderingOf([withObjects(folder, source)]), sources };
+  const files = filesOfKustomization(folder);
+  const output = withObjects(folder, source);
+  return { ...renderingOf([output]), sources: [output.source, ...files] };
 }
 
 /**
@@ -137,9 +138,9 @@ function readFolder(folder: string, isRecursive: boolean): PlainFile[] {
 }
 
 function withObjects(name: string, source: Source): PlainFile {
-  const { objects } = parseManifest(source.text, source.file, source.input);
+  const { objects, isLossless } = parseManifest(source.text, source.file, source.input);
   if (!objects.some((object) => 'kind' in object)) throw noObjectsIn(name);
-  return { source, objects };
+  return { source: { ...source, isLossless }, objects };
 }
 
 function remedyForEmpty(name: string): string {

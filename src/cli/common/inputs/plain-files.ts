@@ -61,14 +61,14 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
   const notRead = (reason: string): Skipped => skippedFile(file, 'not-read', reason);
   try {
     // Lock files and dashboards are large, so only what may be a manifest is parsed.
-    const objects = typeKeys > 0 ? parseManifest(text, file).objects : [];
+    const { objects, isLossless } = parseManifest(typeKeys > 0 ? text : '', file);
     // A chart's values can have a kind too.
     const isValues = (object: ManifestObject) =>
       !(
         isKustomizationFile(file) || ['apiVersion', 'metadata', 'spec'].some((key) => key in object)
       );
     if (objects.some((object) => 'kind' in object && !isValues(object)))
-      return { source: { file, text }, objects };
+      return { source: { file, text, isLossless }, objects };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     if (typeKeys === TYPE_KEYS.length || TOP_LEVEL_TYPE_KEY.test(text)) {

@@ -18,6 +18,11 @@ export interface Source {
   readonly input?: RenderedInput;
   /** Whether the text is only a part of the file, such as an inline patch, so that its lines are not the file's. */
   readonly isExcerpt?: boolean;
+  /**
+   * Whether its parsing has shown that no key is repeated, and that no comment can have cut one of our annotations.
+   * Nothing then has to parse it again to look for those.
+   */
+  readonly isLossless?: boolean;
 }
 
 export interface Origin {

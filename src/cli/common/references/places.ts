@@ -1,6 +1,6 @@
 /** Finds the texts in values and manifests, and the names of virtual Secrets in a text. */
 
-import { fields } from '../../../shared/base/json.ts';
+import { fields, isObject } from '../../../shared/base/json.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
 import type { Step } from '../manifests/yaml/lines.ts';
@@ -26,23 +26,25 @@ export function placesIn(
 ): Place[] {
   const places: Place[] = [];
   const steps: Step[] = [];
-  const enter = (step: Step, value: unknown, parents: readonly unknown[]) => {
+  const parents: unknown[] = [];
+  const enter = (step: Step, value: unknown) => {
     steps.push(step);
-    search(value, parents);
+    search(value);
     steps.pop();
   };
-  const search = (value: unknown, parents: readonly unknown[]): void => {
+  const search = (value: unknown): void => {
     if (typeof value === 'string') {
       if (isWanted(value, steps.at(-1)))
-        places.push({ ...spelled(steps), steps: [...steps], value, parents });
+        places.push({ ...spelled(steps), steps: [...steps], value, parents: [...parents] });
     } else if (Array.isArray(value)) {
-      for (const [index, item] of value.entries()) enter(index, item, parents);
-    } else {
-      const around = [...parents, value];
-      for (const [name, inner] of Object.entries(fields(value))) enter(name, inner, around);
+      for (let index = 0; index < value.length; index++) enter(index, value[index]);
+    } else if (isObject(value)) {
+      parents.push(value);
+      for (const name of Object.keys(value)) enter(name, value[name]);
+      parents.pop();
     }
   };
-  search(root, []);
+  search(root);
   return places;
 }
 

@@ -1,6 +1,9 @@
 /** Notes a workload that a wrong value in Vault could leave without a working pod. Its team may accept that, so nothing fails. */
 import { allContainers } from '../../../../shared/kube/containers.ts';
-import { findBlockingSetting } from '../../../../shared/kube/workloads/blocking-setting.ts';
+import {
+  asksForRollouts,
+  findBlockingSetting,
+} from '../../../../shared/kube/workloads/blocking-setting.ts';
 import { canRollOut, WORKLOAD_KINDS } from '../../../../shared/kube/workloads/kinds.ts';
 import type { Workload } from '../../../../shared/kube/workloads/workload-kind.ts';
 import { ANNOTATION } from '../../../../shared/wire/annotations.ts';
@@ -30,6 +33,8 @@ export function outageByWrongValue(planned: PlannedPod): Finding[] {
   if (kind === undefined) return [];
   if (annotationsOf(pod)[ANNOTATION.onChange] === 'restart' && isServed(planned))
     return [note(RESTARTS_ALL)];
+  // Few workloads ask for them, and the others are not worth a copy.
+  if (!asksForRollouts((original as Workload).spec?.template?.metadata ?? {})) return [];
 
   const workload = asStored(original);
   const facts = kind.decode(workload);

@@ -5,7 +5,7 @@ import { text } from '../../../../shared/base/json.ts';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import { ANNOTATION_PREFIX } from '../../../../shared/wire/annotations.ts';
 import type { Origin, Source } from '../../manifests/origins.ts';
-import { eachDocument } from '../../manifests/yaml/kubectl-values.ts';
+import { eachDocument, writtenKeyOf } from '../../manifests/yaml/kubectl-values.ts';
 import { lineFinder, startOf } from '../../manifests/yaml/lines.ts';
 import { titleOf } from '../../model/workloads.ts';
 import { type Finding, warning } from '../finding.ts';
@@ -21,10 +21,10 @@ interface Loss {
 type OriginAt = (node: unknown) => Origin;
 
 export function lossesInYaml(
-  { file, text: source, input, isExcerpt }: Source,
+  { file, text: source, input, isExcerpt, isLossless }: Source,
   namespace: string,
 ): Loss[] {
-  if (!source.includes(ANNOTATION_PREFIX)) return [];
+  if (isLossless || !source.includes(ANNOTATION_PREFIX)) return [];
   const lineAt = lineFinder(source);
   const originAt: OriginAt = (node) =>
     input ? { input } : { file, line: isExcerpt ? undefined : lineAt(startOf(node)) };
@@ -60,15 +60,11 @@ function titleIn(object: YAMLMap, defaultNamespace: string): string {
   );
 }
 
-function keyOf({ key }: Pair): string {
-  return isScalar(key) ? String(key.value) : '';
-}
-
 /** The key may also be one around our annotations, such as a second `annotations`. */
 function duplicateKeys({ items }: YAMLMap, source: string, originAt: OriginAt): Finding[] {
   const written = ({ value }: Pair) =>
     isNode(value) && value.range ? source.slice(value.range[0], value.range[1]).trim() : '';
-  return [...Map.groupBy(items, keyOf)].flatMap(([key, pairs]) => {
+  return [...Map.groupBy(items, writtenKeyOf)].flatMap(([key, pairs]) => {
     if (pairs.length === 1 || key === '<<') return [];
     const values = pairs.map(written);
     const dropped = values.filter((value) => value !== values.at(-1));
@@ -86,7 +82,7 @@ const FIELD_AS_COMMENT = /^[ \t]+#(?:\S| \S+ *(?:\r?\n|$))/;
 
 function cutLine(pair: Pair, source: string, originAt: OriginAt): Finding[] {
   const { value } = pair;
-  const key = keyOf(pair);
+  const key = writtenKeyOf(pair);
   if (!(ANNOTATIONS_WITH_LINES.includes(key) && isScalar(value) && value.type === 'PLAIN'))
     return [];
   const hasField = String(value.value).includes('#');

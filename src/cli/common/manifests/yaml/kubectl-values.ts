@@ -11,6 +11,8 @@ import {
   isAlias,
   isCollection,
   isMap,
+  isNode,
+  isPair,
   isScalar,
   isSeq,
   LineCounter,
@@ -18,7 +20,6 @@ import {
   type Pair,
   Parser,
   type Scalar,
-  visit,
   type YAMLError,
 } from 'yaml';
 import { ExpansionLimit } from '../../../../shared/base/expansion-limit.ts';
@@ -65,6 +66,7 @@ export class DocumentValues {
   readonly #targets = new Map<Alias, Node>();
   readonly #file: string;
   readonly #limit: ExpansionLimit;
+  #hasRepeatedKeys = false;
 
   /**
    * @param limit the documents of a file share it
@@ -80,26 +82,38 @@ export class DocumentValues {
     }
     this.#file = file;
     this.#limit = limit;
-    const anchors = new Map<string, Node>();
-    visit(document, {
-      Value: (_, node) => void (node.anchor && anchors.set(node.anchor, node)),
-      Alias: (_, alias, parents) => {
-        const target = anchors.get(alias.source);
-        if (target === undefined) {
-          throw new InputError(`${file} has the alias *${alias.source}, but no anchor before it`);
-        }
-        if (parents.includes(target)) {
-          throw new InputError(
-            `${file} has the alias *${alias.source} inside the value that it refers to`,
-          );
-        }
-        this.#targets.set(alias, target);
-      },
-    });
+    this.#survey(document.contents, new Map(), []);
+  }
+
+  /** Finds the aliases' targets, and repeated keys. The library's `visit` copies the path for each node. */
+  #survey(node: unknown, anchors: Map<string, Node>, parents: Node[]): void {
+    if (isAlias(node)) {
+      const target = anchors.get(node.source);
+      const problem = `${this.#file} has the alias *${node.source}`;
+      if (target === undefined) throw new InputError(`${problem}, but no anchor before it`);
+      if (parents.includes(target))
+        throw new InputError(`${problem} inside the value that it refers to`);
+      this.#targets.set(node, target);
+    } else if (isPair(node)) {
+      this.#survey(node.key, anchors, parents);
+      this.#survey(node.value, anchors, parents);
+    } else if (isNode(node)) {
+      if (node.anchor) anchors.set(node.anchor, node);
+      if (!isCollection(node)) return;
+      if (isMap(node) && node.items.length > 1)
+        this.#hasRepeatedKeys ||= new Set(node.items.map(writtenKeyOf)).size < node.items.length;
+      parents.push(node);
+      for (const item of node.items) this.#survey(item, anchors, parents);
+      parents.pop();
+    }
   }
 
   get hasAliases(): boolean {
     return this.#targets.size > 0;
+  }
+
+  get hasRepeatedKeys(): boolean {
+    return this.#hasRepeatedKeys;
   }
 
   targetOf(alias: Alias): Node | undefined {
@@ -116,7 +130,9 @@ export class DocumentValues {
     if (isAlias(node)) return this.toJson(this.targetOf(node), true);
     if (isSeq(node)) return node.items.map((item) => this.toJson(item, isAliased));
     if (isMap(node)) {
-      return Object.fromEntries(node.items.flatMap((pair) => this.#pairs(pair, isAliased)));
+      const entries: [string, unknown][] = [];
+      for (const pair of node.items) this.#addEntries(entries, pair, isAliased);
+      return Object.fromEntries(entries);
     }
     const value = isScalar(node) ? scalarValue(node) : null;
     if (typeof value !== 'bigint') return value;
@@ -136,12 +152,13 @@ export class DocumentValues {
    * Unlike in the standard, the merge key `<<` overrides the keys before it. If it lists several mappings, the first
    * one wins.
    */
-  #pairs(pair: Pair, isAliased: boolean): [string, unknown][] {
+  #addEntries(entries: [string, unknown][], pair: Pair, isAliased: boolean): void {
     const value = this.toJson(pair.value, isAliased);
     if (!isMerge(pair)) {
       const key = this.keyOf(pair);
       if (isAliased || isAlias(pair.key)) this.#countAliased(key.length);
-      return [[key, value]];
+      entries.push([key, value]);
+      return;
     }
     const merged = [value ?? []]
       .flat()
@@ -149,7 +166,7 @@ export class DocumentValues {
       .flatMap((one) => Object.entries(one ?? {}));
     // A mapping that merges a mapping that merges another copies the fields each time.
     if (isAliased) this.#countAliased(merged.length * BYTES_PER_VALUE);
-    return merged;
+    for (const entry of merged) entries.push(entry);
   }
 
   #countAliased(bytes: number): void {
@@ -186,6 +203,11 @@ function describeError({ code, linePos, message }: YAMLError): { line: number; r
   return { line: isPastEnd ? line - 1 : line, remedy };
 }
 
+/** The key's text. It is empty for an alias or a collection. */
+export function writtenKeyOf({ key }: Pair): string {
+  return isScalar(key) ? String(key.value) : '';
+}
+
 export function isMerge({ key }: Pair): boolean {
   if (!isScalar(key) || key.source !== '<<') return false;
   return key.tag === undefined ? key.type === 'PLAIN' : key.tag === 'tag:yaml.org,2002:merge';
@@ -199,11 +221,18 @@ function scalarValue({ source = '', tag, type }: Scalar): ScalarValue {
   return /^tag:yaml\.org,2002:(bool|int|float|null)$/.test(tag) ? plainValue(source) : source;
 }
 
+const spelled = (value: ScalarValue, words: string) =>
+  words.split('|').map((word) => [word, value] as const);
+const WORDS: ReadonlyMap<string, ScalarValue> = new Map([
+  ...spelled(null, '|~|null|Null|NULL'),
+  ...spelled(true, 'y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON'),
+  ...spelled(false, 'n|N|no|No|NO|false|False|FALSE|off|Off|OFF'),
+]);
+
 /** Returns the value of an unquoted scalar. */
 export function plainValue(text: string): ScalarValue {
-  if (/^(|~|null|Null|NULL)$/.test(text)) return null;
-  if (/^(y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON)$/.test(text)) return true;
-  if (/^(n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/.test(text)) return false;
+  const word = WORDS.get(text);
+  if (word !== undefined) return word;
   // In a number that begins with a point, an underscore is allowed only between two digits.
   if (!/^[-+\d]|^\.\d+(_\d+)*([eE][-+]?\d+(_\d+)*)?$/.test(text)) return text;
   const digits = text.replaceAll('_', '');

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Parser, parse } from 'yaml';
-import { parseManifest } from '../../../../../src/cli/common/manifests/manifests.ts';
+import {
+  parseForEditing,
+  parseManifest,
+} from '../../../../../src/cli/common/manifests/manifests.ts';
 import { originOf } from '../../../../../src/cli/common/manifests/origins.ts';
 import { MAX_MANIFEST_BYTES } from '../../../../../src/cli/common/manifests/size-limit.ts';
 import type { KubeObject } from '../../../../support/chart/rendered-chart.ts';
@@ -27,7 +30,7 @@ const printed = async (yaml: string) => (await inject(policy, yaml, { namespace:
 
 /** The text after a change to the object. */
 function changed(yaml: string, change: (object: KubeObject) => unknown): string {
-  const manifest = parseManifest(yaml, 'the input');
+  const manifest = parseForEditing(yaml, 'the input');
   change(manifest.objects[0] ?? {});
   return manifest.print();
 }
@@ -173,7 +176,7 @@ test('after a mistake, nothing is printed that kubectl could apply', async () =>
 
 test('a manifest can be nested 500 levels deep, and one that is too deep is told so', () => {
   const nested = (levels: number) => `a: ${'['.repeat(levels)}${']'.repeat(levels)}`;
-  parseManifest(nested(500), 'a.yaml').print();
+  parseForEditing(nested(500), 'a.yaml').print();
   assert.throws(() => parseManifest(nested(5_000), 'a.yaml'), /nested too deeply/);
 });
 
@@ -183,7 +186,7 @@ test('what comes along when a manifest is copied from a web page is named', () =
 });
 
 test('a document of more than half the size limit is read, but not edited', () => {
-  const manifest = parseManifest(
+  const manifest = parseForEditing(
     `kind: A\n#${'x'.repeat(MAX_MANIFEST_BYTES / 2)}\nspec: {}\n`,
     'a.yaml',
   );
@@ -236,4 +239,11 @@ test('an edit that adds a long value and would change a neighbor is still notice
     all.added = added;
   });
   assert.deepEqual(objectIn(text), { a: 'x\n', c: 2, added });
+});
+
+test('only a file with a repeated key, or with a comment beside our annotations, may have lost text', () => {
+  const isLossless = (yaml: string) => parseManifest(`${POD}---\n${yaml}\n`, 'a.yaml').isLossless;
+  assert.equal(isLossless('a: b #c\n---\n# d\npod.boostport.com/vault-env: A = ./db#a'), true);
+  assert.equal(isLossless('pod.boostport.com/vault-env: A = ./db #a'), false);
+  assert.equal(isLossless('a: [{on: 1, "on": 2}]'), false);
 });
