@@ -4,7 +4,7 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { text } from '../../shared/base/json.ts';
 import { checkChoice } from '../../shared/kube/api/check-choice.ts';
 import { choiceIn, withChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { type Caller, logInAsReader, type VaultDeps } from '../common/caller/login.ts';
+import { beginLogin, type Caller, type VaultDeps } from '../common/caller/login.ts';
 import { withAccessFile } from '../common/inputs/access-file.ts';
 import { readInputs } from '../common/inputs/all-inputs.ts';
 import { type Input, namespaceOf } from '../common/inputs/inputs.ts';
@@ -24,7 +24,7 @@ import { type ReportOptions, report } from './report.ts';
 import { workloadsOf } from './scoped-inputs.ts';
 import { type Trial, tryVault } from './try-vault.ts';
 import { unreadSubfolders } from './unread-subfolders.ts';
-import { permissionsInVault } from './vault-permissions.ts';
+import { PolicyList, permissionsInVault } from './vault-permissions.ts';
 
 export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
   /** Any format other than `json` gives text. */
@@ -57,9 +57,17 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
   };
   try {
     const stated = withAccessFile(flags, deps.readFile);
+    // The access file takes precedence, because it may have a change that is not applied yet.
+    const policies =
+      stated.vault && stated.permissions === undefined ? new PolicyList() : undefined;
+    using login = stated.vault ? beginLogin(deps, policies?.request) : undefined;
+    await login?.advance();
     const inputs = await readInputs(stated, deps.variables, supervision);
-    using caller = stated.vault ? await logInAsReader(deps) : undefined;
-    const command = caller ? await withPermissions(stated, inputs.renderings, caller) : stated;
+    using caller = await login?.finish();
+    const command =
+      caller && policies
+        ? await withPermissions(stated, inputs.renderings, caller, policies)
+        : stated;
     const workloads = workloadsOf(inputs.renderings, command);
     if (
       command.vault &&
@@ -91,18 +99,17 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
   }
 }
 
-/** The access file takes precedence, because it may have a change that is not applied yet. */
 async function withPermissions<Command extends Target>(
   command: Command,
   renderings: readonly Rendering[],
   caller: Caller,
+  policies: PolicyList,
 ): Promise<Command> {
-  if (command.permissions !== undefined) return command;
   const namespaces = renderings
     .flatMap(({ objects }) => objects)
     .map(({ metadata }) => text(metadata?.namespace) ?? command.namespace);
   const layout = command.folder ?? DEFAULT_LAYOUT;
-  const permissions = await permissionsInVault(caller, layout, new Set(namespaces));
+  const permissions = await permissionsInVault(caller, policies, layout, new Set(namespaces));
   return { ...command, permissions, hidesPermissions: permissions === undefined };
 }
 

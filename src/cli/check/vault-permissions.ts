@@ -1,6 +1,7 @@
 /** For `--vault` without an access file: derives the grants and groups from the policies, if Vault shows them to the caller. */
 import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
-import { ask } from '../../shared/vault/client/vault-client.ts';
+import type { Secret } from '../../shared/base/secret.ts';
+import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../shared/vault/client/vault-error.ts';
 import {
   EVERY_NAMESPACE,
@@ -14,7 +15,7 @@ import { ownerOfRole } from '../../shared/wire/role-name.ts';
 import { DERIVED_MARKS } from '../common/access/marks.ts';
 import { namesInVault } from '../common/access/plan.ts';
 import { parsePolicy } from '../common/access/policy-parser.ts';
-import type { Caller } from '../common/caller/login.ts';
+import type { Alongside, Caller } from '../common/caller/login.ts';
 import { mapInPool } from '../common/caller/pool.ts';
 import { ROLE_TEMPLATE } from '../common/configure/folders.ts';
 import { asInGrant } from '../common/lint/own-folder.ts';
@@ -22,42 +23,77 @@ import { Permissions } from '../common/model/permissions.ts';
 
 const POLICIES = 'sys/policies/acl';
 
+/** The names of all policies, which are requested beside the login. */
+export class PolicyList {
+  names: Promise<string[]> = Promise.resolve([]);
+
+  readonly request: Alongside = (vault, token) => {
+    this.names = read(vault, token, POLICIES, 'list=true').then(({ keys }) =>
+      elements(keys).map(String),
+    );
+    // Nobody waits for the list if the login fails.
+    this.names.catch(() => {});
+  };
+}
+
 /**
  * Returns undefined unless the caller can read the policies of exactly one cluster with this layout.
  * @param namespaces those of the input. The policies of all others are not read.
  */
 export async function permissionsInVault(
   caller: Caller,
+  list: PolicyList,
   layout: string,
   namespaces: ReadonlySet<string>,
 ): Promise<Permissions | undefined> {
   const reader = new PolicyReader(caller, layout);
   try {
-    const policies = elements((await reader.read(POLICIES, 'list=true'))['keys']).map(String);
-    const [cluster, ...others] = await clustersWithLayout(reader, policies, layout);
+    const policies = await list.names;
+    const suffix = namesInVault('').ownFolder;
+    const names = policies
+      .filter((name) => name.endsWith(suffix))
+      .map((name) => name.slice(0, -suffix.length));
+    const rolesOf = (cluster: string) => readRoles(reader, cluster, policies, namespaces);
+    // Most Vaults serve one cluster, whose roles need not wait until its layout is confirmed.
+    const [[cluster, ...others], ofOnlyCluster] = await Promise.all([
+      clustersWithLayout(reader, names, layout),
+      names.length === 1 ? rolesOf(names.join()) : undefined,
+    ]);
     if (cluster === undefined || others.length > 0) return undefined;
-    const { grantsPrefix } = namesInVault(cluster.name);
-    const roles = policies
-      .filter((name) => name.startsWith(grantsPrefix))
-      .map((name) => name.slice(grantsPrefix.length));
-    const groups = await mapInPool(roles, (role) => groupWithRole(reader, cluster.name, role));
-    const grants = await mapInPool(roles, async (role): Promise<Grant[]> => {
-      const owner = ownerOfRole(role);
-      if (owner.kind === 'group' || !namespaces.has(owner.namespace)) return [];
-      const paths = reader.pathsIn(await reader.policy(grantsPrefix + role));
-      const serviceAccounts = owner.kind === 'service-account' ? [owner.name] : undefined;
-      return [{ namespaces: [owner.namespace], serviceAccounts, ...paths }];
-    });
+    const { grants, groups } = ofOnlyCluster ?? (await rolesOf(cluster.name));
     return new Permissions({
       source: 'vault',
       folder: layout,
-      grants: [...grantsForAll(cluster.paths, namespaces, groups.flat()), ...grants.flat()],
-      groups: groups.flat(),
+      grants: [...grantsForAll(cluster.paths, namespaces, groups), ...grants],
+      groups,
     });
   } catch (error) {
     if (isVaultError(error)) return undefined;
     throw error;
   }
+}
+
+async function readRoles(
+  reader: PolicyReader,
+  cluster: string,
+  policies: readonly string[],
+  namespaces: ReadonlySet<string>,
+): Promise<{ grants: Grant[]; groups: Group[] }> {
+  const { grantsPrefix } = namesInVault(cluster);
+  const roles = policies
+    .filter((name) => name.startsWith(grantsPrefix))
+    .map((name) => name.slice(grantsPrefix.length));
+  const [groups, grants] = await Promise.all([
+    mapInPool(roles, (role) => groupWithRole(reader, cluster, role)),
+    mapInPool(roles, async (role): Promise<Grant[]> => {
+      const owner = ownerOfRole(role);
+      if (owner.kind === 'group' || !namespaces.has(owner.namespace)) return [];
+      const paths = reader.pathsIn(await reader.policy(grantsPrefix + role));
+      const serviceAccounts = owner.kind === 'service-account' ? [owner.name] : undefined;
+      return [{ namespaces: [owner.namespace], serviceAccounts, ...paths }];
+    }),
+  ]);
+  return { grants: grants.flat(), groups: groups.flat() };
 }
 
 interface Cluster {
@@ -68,17 +104,13 @@ interface Cluster {
 
 async function clustersWithLayout(
   reader: PolicyReader,
-  policies: readonly string[],
+  names: readonly string[],
   layout: string,
 ): Promise<Cluster[]> {
-  const suffix = namesInVault('').ownFolder;
-  const clusters = await mapInPool(
-    policies.filter((name) => name.endsWith(suffix)),
-    async (policy) => ({
-      name: policy.slice(0, -suffix.length),
-      paths: reader.pathsIn(await reader.policy(policy)),
-    }),
-  );
+  const clusters = await mapInPool(names, async (name) => ({
+    name,
+    paths: reader.pathsIn(await reader.policy(namesInVault(name).ownFolder)),
+  }));
   const folders = `${namespaceFolder(layout, NAMESPACE_PLACEHOLDER)}/*`;
   return clusters.filter(({ paths }) => paths.read.includes(folders));
 }
@@ -107,13 +139,22 @@ async function groupWithRole(
   const owner = ownerOfRole(role);
   if (owner.kind !== 'group') return [];
   const { accounts, grantsPrefix } = namesInVault(cluster);
-  const login = await reader.read(`auth/${accounts}/role/${role}`);
+  const [login, policy] = await Promise.all([
+    reader.read(`auth/${accounts}/role/${role}`),
+    reader.policy(grantsPrefix + role),
+  ]);
   const namespaces = Object.values(fields(login['bound_claims'])).flat().map(String);
-  const policy = await reader.policy(grantsPrefix + role);
   // The group's own rules follow the derived ones, and begin with its folder.
   const [folder] = reader.pathsIn(policy.split(DERIVED_MARKS.end).at(-1) ?? '').read;
   if (!folder?.endsWith('/*')) return [];
   return [{ name: owner.name, namespaces, folder: folder.slice(0, -2), ...reader.pathsIn(policy) }];
+}
+
+/** @throws VaultError */
+async function read(vault: VaultClient, token: Secret, path: string, query = ''): Promise<Fields> {
+  const request = { name: `read ${path}`, method: 'GET', path, query, token } as const;
+  const { values } = await ask(vault, request, { maxAnswerMiB: 32 });
+  return fields(values['data']);
 }
 
 class PolicyReader {
@@ -126,11 +167,9 @@ class PolicyReader {
   }
 
   /** @throws VaultError */
-  async read(path: string, query = ''): Promise<Fields> {
+  read(path: string): Promise<Fields> {
     const { vault, login } = this.#caller.access;
-    const request = { name: `read ${path}`, method: 'GET', path, query } as const;
-    const { values } = await ask(vault, { ...request, token: login.token }, { maxAnswerMiB: 32 });
-    return fields(values['data']);
+    return read(vault, login.token, path);
   }
 
   async policy(name: string): Promise<string> {

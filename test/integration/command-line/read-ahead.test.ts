@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { test } from 'node:test';
-import { POOL_SIZE } from '../../../src/cli/common/caller/pool.ts';
+import { READS_AT_ONCE } from '../../../src/cli/common/caller/pool.ts';
 import { webWith } from '../../support/check.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
@@ -65,7 +65,7 @@ for (const [what, line, items] of [
     const { code, printed } = await start(line, items, proxy);
     assert.equal(code, 0, printed);
     assert.equal(namesRead(proxy).length, 50);
-    assert.ok(most() > 1 && most() <= POOL_SIZE, `${most()} at once`);
+    assert.ok(most() > 1 && most() <= READS_AT_ONCE, `${most()} at once`);
     if (line !== RUN) return;
     const paths = NUMBERS.map((at) => `reading secret/apps/shop/s${at}`);
     assert.deepEqual(printed.match(/reading .*/g), paths);
@@ -112,7 +112,7 @@ for (const line of [RUN, CHECK]) {
     proxy.faults.order({ fault, url: /secret\/data/ });
     const { printed } = await start(line, [webWith({ env: variables })], proxy);
     assert.match(printed, /Vault did not deliver secret\/apps\/shop\/s0:/);
-    assert.ok(new Set(namesRead(proxy)).size <= POOL_SIZE);
+    assert.ok(new Set(namesRead(proxy)).size <= READS_AT_ONCE);
   });
 }
 

@@ -2,7 +2,7 @@
 import type { SecretReader } from '../../../pod/secrets/read/reader.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
-import { fields } from '../../../shared/base/json.ts';
+import { type Fields, fields } from '../../../shared/base/json.ts';
 import { rateLimitQueue, waitForStandby } from '../../../shared/base/patience.ts';
 import { Secret } from '../../../shared/base/secret.ts';
 import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
@@ -21,9 +21,10 @@ import {
 import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { readCaPath } from './ca-path.ts';
+import { HeadStart } from './head-start.ts';
 import { HEADERS_EXAMPLE, readHeaders } from './headers.ts';
 import { findServer, type Server } from './server.ts';
-import { storedTokens, tokenIn } from './token-sources.ts';
+import { storedTokens, type TokenSource, tokenIn } from './token-sources.ts';
 
 export interface VaultDeps {
   readonly variables: Environment;
@@ -36,27 +37,53 @@ export interface Caller extends Disposable {
   readonly access: SecretReader['access'];
   readonly server: Server;
   readonly clock: Clock;
-  /** The mounts in which the token has any right, such as `secret/`. */
-  readonly visibleMounts: readonly string[];
+  /** Vault's descriptions of the mounts in which the token has any right, by paths such as `secret/`. */
+  readonly visibleMounts: Fields;
 }
 
 type Connection = Omit<Caller['access'], 'login'>;
 
+/** A login whose first request is under way. It prints nothing and starts no token helper until `finish` is called. */
+export interface EarlyLogin extends Disposable, Pick<HeadStart, 'advance'> {
+  /** @throws InputError */
+  finish(): Promise<Caller>;
+}
+
+/** Sends further requests beside the one that tries a token. Its last call is with the token that Vault accepts. */
+export type Alongside = (vault: VaultClient, token: Secret) => void;
+
+interface LoginOptions {
+  /** Wraps the client for the first request, which a standby rejects until it knows a new token. */
+  readonly patient: (vault: VaultClient) => VaultClient;
+  readonly headStart?: HeadStart;
+  readonly alongside?: Alongside | undefined;
+}
+
 /**
  * For a command that reads secrets. Its requests wait for a rate limit and for a standby that lags. They are repeated for
  * no other reason, because they may create leases.
- * @throws InputError
  */
-export async function logInAsReader(deps: VaultDeps): Promise<Caller> {
+export function beginLogin(deps: VaultDeps, alongside?: Alongside): EarlyLogin {
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
   const waitForLimit = rateLimitQueue('Vault', deps.clock, progress, 'each');
+  const headStart = new HeadStart(deps.clock);
   const patient = (vault: VaultClient): VaultClient => ({
     send: (request, options) =>
       waitForLimit(() => waitForStandby(deps.clock, () => vault.send(request, options))),
     close: () => vault.close(),
   });
-  const caller = await logIn(deps, patient);
-  return { ...caller, access: { ...caller.access, vault: patient(caller.access.vault) } };
+  const login = logIn(deps, { patient, headStart, alongside });
+  // A mistake in the input is reported first.
+  login.catch(() => {});
+  return {
+    advance: () => headStart.advance(),
+    async finish() {
+      headStart.release();
+      const caller = await login;
+      return { ...caller, access: { ...caller.access, vault: patient(caller.access.vault) } };
+    },
+    [Symbol.dispose]: () => headStart[Symbol.dispose](),
+  };
 }
 
 /**
@@ -64,22 +91,20 @@ export async function logInAsReader(deps: VaultDeps): Promise<Caller> {
  * @throws InputError
  */
 export function logInAsCaller(deps: VaultDeps): Promise<Caller> {
-  return logIn(deps, (vault) => ({
+  const patient = (vault: VaultClient): VaultClient => ({
     send: (request, options) => waitForStandby(deps.clock, () => vault.send(request, options)),
     close: () => vault.close(),
-  }));
+  });
+  return logIn(deps, { patient });
 }
 
-/** @param patient wraps the client for the first request, which a standby rejects until it knows a new token */
-async function logIn(
-  deps: VaultDeps,
-  patient: (vault: VaultClient) => VaultClient,
-): Promise<Caller> {
+async function logIn(deps: VaultDeps, options: LoginOptions): Promise<Caller> {
   const server = findServer(deps.variables);
   const connection = connect(deps, server);
   const close = () => connection.vault.close();
   try {
-    const { token, visibleMounts } = await findToken(patient(connection.vault), deps, server);
+    const vault = options.patient(options.headStart?.holding(connection.vault) ?? connection.vault);
+    const { token, visibleMounts } = await findToken(vault, deps, server, options);
     // For a token with limited uses, the reader doesn't search for Vault namespaces below a mount that is denied.
     const login = {
       token,
@@ -101,19 +126,23 @@ async function findToken(
   vault: VaultClient,
   { variables, readFile, complain }: VaultDeps,
   server: Server,
-): Promise<{ token: Secret; visibleMounts: string[] }> {
+  { headStart, alongside }: LoginOptions,
+): Promise<{ token: Secret; visibleMounts: Fields }> {
   const [variable, given] = [server.nameOf('TOKEN'), server.get('TOKEN')];
-  const sources = given
+  const sources: TokenSource[] = given
     ? [{ name: variable, read: async () => tokenIn(given) }]
     : storedTokens(variables, readFile);
   const problems: string[] = [];
   for (const source of sources) {
+    if (source.mayPrompt) await headStart?.needed;
     const token = await source.read();
     if (typeof token === 'string') {
       problems.push(`${source.name} ${token}`);
       continue;
     }
-    const visibleMounts = await listVisibleMounts(vault, token, server);
+    const listing = listVisibleMounts(vault, token, server);
+    alongside?.(vault, token);
+    const visibleMounts = await listing;
     if (visibleMounts) {
       for (const problem of problems)
         complain(`kubernetes-vault: using ${source.name}, because ${problem}\n`);
@@ -173,10 +202,10 @@ async function listVisibleMounts(
   vault: VaultClient,
   token: Secret,
   server: Server,
-): Promise<string[] | undefined> {
+): Promise<Fields | undefined> {
   try {
     const { values } = await ask(vault, { ...LIST_ENGINES, token });
-    return Object.keys(fields(fields(values['data'])['secret']));
+    return fields(fields(values['data'])['secret']);
   } catch (error) {
     if (!isVaultError(error)) throw error;
     if (error.kind === 'denied') return undefined;

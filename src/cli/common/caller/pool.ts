@@ -3,6 +3,8 @@ import { concurrencyLimit } from '../../../shared/base/concurrency-limit.ts';
 
 /** With Vault 50 ms away, this allows 300 requests a second, and leaves half of the client's connections to other work. */
 export const POOL_SIZE = 16;
+/** Reading secrets has no other work beside it, so it takes all of the connections. */
+export const READS_AT_ONCE = 2 * POOL_SIZE;
 
 /**
  * Starts the items in their order, and returns the results in that order. After a failure, it starts no more, waits

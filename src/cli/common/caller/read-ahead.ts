@@ -3,7 +3,7 @@ import { requestedSecrets } from '../../../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { InputError } from '../manifests/input-error.ts';
-import { mapInPool } from './pool.ts';
+import { mapInPool, READS_AT_ONCE } from './pool.ts';
 import { type CallerRenderer, type Guard, isKvRead } from './render.ts';
 
 export interface Rendering {
@@ -28,8 +28,10 @@ export async function readAhead(renderings: readonly Rendering[]): Promise<void>
       const engine = await one.renderer.engineOf(one.requested.request).catch(ignoreOwnFailure);
       return engine && isKvRead(one.requested.request, engine) ? [one] : [];
     });
-    await mapInPool(inKv.flat(), ({ renderer, guard, requested }) =>
-      renderer.load(guard, requested).catch(ignoreOwnFailure),
+    await mapInPool(
+      inKv.flat(),
+      ({ renderer, guard, requested }) => renderer.load(guard, requested).catch(ignoreOwnFailure),
+      READS_AT_ONCE,
     );
   } catch (error) {
     // This will end the command, so the pool has sent no further requests.

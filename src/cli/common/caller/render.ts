@@ -25,7 +25,7 @@ import { readEntry } from '../../../writer/read-entry.ts';
 import type { Source } from '../../../writer/sources.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { Caller } from './login.ts';
-import { mapInPool } from './pool.ts';
+import { mapInPool, READS_AT_ONCE } from './pool.ts';
 
 export class DeniedError extends InitError {
   constructor(message: string) {
@@ -102,8 +102,10 @@ export class CallerRenderer {
       !this.#loads.has(useOf({ request, optional: false }));
     return renderOutputs(deps, async (requested, upcoming) => {
       // `load` keeps each failure, and throws it again when the template gets to that secret.
-      await mapInPool(upcoming(mayReadAhead), (request) =>
-        this.load(guard, { request, optional: false }),
+      await mapInPool(
+        upcoming(mayReadAhead),
+        (request) => this.load(guard, { request, optional: false }),
+        READS_AT_ONCE,
       ).catch(() => {});
       await this.load(guard, requested);
     });
@@ -207,7 +209,8 @@ export class CallerRenderer {
   /** Vault denies a missing engine as it does a forbidden one. Only a token that may list all engines can tell. */
   async explainUnknownEngine(request: SecretRequest): Promise<InitError> {
     const name = this.nameOf(request);
-    const meant = this.isPublic(request) && nearestPath(request.path, this.#caller.visibleMounts);
+    const meant =
+      this.isPublic(request) && nearestPath(request.path, Object.keys(this.#caller.visibleMounts));
     const hint = meant
       ? ` (did you mean ${meant}?)`
       : ` (if you use a Vault namespace, check ${this.#caller.server.nameOf('NAMESPACE')})`;
