@@ -12,11 +12,18 @@ const args = process.argv.slice(2);
 // The controller starts without the subcommands' definitions. Any other command line is parsed again, with them.
 const plain = parseCommandLine(args, inputs, () => {});
 const commandLine =
-  plain.kind === 'run' ? plain : parseCommandLine(args, inputs, (await onDemand()).addSubcommands);
+  plain.kind === 'run' ? plain : parseCommandLine(args, inputs, await subcommands());
 process.exitCode = await carryOut(commandLine);
 // A mistake in a flag ends the parsing before a command is chosen.
 const isSetup = commandLine.kind === 'exit' ? args.includes('setup') : commandLine.kind === 'setup';
 if (isSetup && process.exitCode !== 0) markFailedSetup();
+
+/** Only a command line that names `apply` or `setup` can use their flags. */
+async function subcommands() {
+  if (args.some((word) => /apply|setup/.test(word)))
+    return (await import('./command-line/all-subcommands.ts')).addSubcommands;
+  return (await onDemand()).addSubcommandsWith.bind(undefined, []);
+}
 
 async function carryOut(command: CommandLine): Promise<number> {
   switch (command.kind) {
@@ -36,10 +43,8 @@ async function carryOut(command: CommandLine): Promise<number> {
       return (await import('./parts/controller.ts')).carryOut(command);
     case 'check':
     case 'run-app':
-    case 'inject':
-    case 'uses':
-      return (await import('./parts/developers.ts')).carryOut(command);
+      return (await import('./parts/check-and-run.ts')).carryOut(command);
     default:
-      return (await import('./parts/platform.ts')).carryOut(command);
+      return (await import('./parts/other-commands.ts')).carryOut(command);
   }
 }

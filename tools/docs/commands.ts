@@ -1,7 +1,7 @@
 /** Writes the reference of the commands from their definitions, so that it says what `--help` says. */
 import type { Command, Option } from 'commander';
+import { addSubcommands } from '../../src/bin/command-line/all-subcommands.ts';
 import { defineProgram } from '../../src/bin/command-line/parse.ts';
-import { addSubcommands } from '../../src/bin/command-line/subcommands.ts';
 import { ALL_OPTIONS } from '../../src/cli/common/access/options/options.ts';
 import { replacePart } from './replace-part.ts';
 

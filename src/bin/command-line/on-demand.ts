@@ -1,4 +1,4 @@
 /** What the parser needs for any command line but the controller's. */
 export { complete } from './complete.ts';
 export { COMPLETION_SCRIPTS } from './completion-scripts.ts';
-export { addSubcommands } from './subcommands.ts';
+export { addSubcommandsWith } from './subcommands.ts';

@@ -1,19 +1,23 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ApplyCommand } from '../../cli/apply/run-apply.ts';
-import { ALL_OPTIONS, type NamedOption } from '../../cli/common/access/options/options.ts';
+import type { NamedOption } from '../../cli/common/access/options/options.ts';
 import { type AsGiven, RISKS } from '../../cli/common/configure/refusal.ts';
 import type { ScriptCommand } from '../../cli/setup/run-script.ts';
 import type { SetupFlags } from '../../cli/setup/run-setup.ts';
 import { SCRIPT_COMMANDS } from '../../cli/setup/script.ts';
 import { withKubeconfigFlags } from './common-flags.ts';
 
-export function addApply(program: Command, choose: (options: ApplyCommand) => void): void {
+export function addApply(
+  program: Command,
+  accessOptions: readonly NamedOption[],
+  choose: (options: ApplyCommand) => void,
+): void {
   const apply = program
     .command('apply')
     .description('install, upgrade or change access: configure Vault, and run Helm and the doctor')
     .addHelpText('after', APPLY_NOTES)
     .action(choose);
-  for (const option of ALL_OPTIONS) {
+  for (const option of accessOptions) {
     if (option.flag && option.flag.later !== 'forgotten') apply.addOption(flagOf(option));
   }
   withKubeconfigFlags(withRunFlags(apply))
@@ -29,12 +33,16 @@ export function addApply(program: Command, choose: (options: ApplyCommand) => vo
     .option('--force-conflicts', 'let Helm 4 overwrite fields that another tool has changed');
 }
 
-export function addSetup(program: Command, choose: (options: SetupFlags) => void): void {
+export function addSetup(
+  program: Command,
+  accessOptions: readonly NamedOption[],
+  choose: (options: SetupFlags) => void,
+): void {
   const setup = withKubeconfigFlags(program.command('setup'))
     .description("print a script or a Terraform file that does Vault's part of apply")
     .addHelpText('after', NOTES)
     .action(choose);
-  for (const option of ALL_OPTIONS) if (option.flag) setup.addOption(flagOf(option));
+  for (const option of accessOptions) if (option.flag) setup.addOption(flagOf(option));
   setup.addOption(asGivenFlag('with --output terraform, accept another vault, name or folder'));
 }
 

@@ -2,6 +2,7 @@ import { Argument, type Command, InvalidArgumentError, Option } from 'commander'
 import type { ApplyCommand } from '../../cli/apply/run-apply.ts';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import type { CleanupCommand } from '../../cli/cleanup/command.ts';
+import type { NamedOption } from '../../cli/common/access/options/options.ts';
 import { type ControllerChoice, USUAL_SELECTOR } from '../../cli/common/controllers/finder.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
@@ -10,8 +11,7 @@ import type { RunCommand } from '../../cli/run/run-app.ts';
 import type { ScriptCommand } from '../../cli/setup/run-script.ts';
 import type { SetupFlags } from '../../cli/setup/run-setup.ts';
 import type { UsesCommand } from '../../cli/uses/run-uses.ts';
-import { parsePort } from '../../shared/config/schema/value-types.ts';
-import { DEFAULT_STATUS_PORT } from '../../shared/config/status-port.ts';
+import { DEFAULT_STATUS_PORT, parsePort } from '../../shared/config/ports.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import { addCheck } from './check-flags.ts';
@@ -58,9 +58,14 @@ export type Subcommand =
 
 type Choose = (command: Subcommand) => void;
 
-export function addSubcommands(program: Command, choose: Choose): void {
-  addApply(program, (options) => choose({ kind: 'apply', options }));
-  addSetup(program, (options) => choose({ kind: 'setup', options }));
+/** @param accessOptions the options that `apply` and `setup` share with the access file */
+export function addSubcommandsWith(
+  accessOptions: readonly NamedOption[],
+  program: Command,
+  choose: Choose,
+): void {
+  addApply(program, accessOptions, (options) => choose({ kind: 'apply', options }));
+  addSetup(program, accessOptions, (options) => choose({ kind: 'setup', options }));
   addScripts(program, (options) => choose({ kind: 'script', options }));
   addCheck(program, (options) => choose({ kind: 'check', options }));
   addRun(program, (options) => choose({ kind: 'run-app', options }));

@@ -1,18 +1,10 @@
 /** What a command gets from the process and from this machine. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { systemClock } from '../../shared/base/clock.ts';
-import { patience } from '../../shared/base/patience.ts';
 import { decodeText, type Environment } from '../../shared/base/user-text.ts';
-import { currentNamespace, findCredentials } from '../../shared/kube/api/credentials.ts';
-import {
-  createKubeClient,
-  type KubeClient,
-  patientKubeClient,
-} from '../../shared/kube/api/kube-client.ts';
 import { complain, print } from './output.ts';
 
-/** @param clients closes the connections to the API server */
-export function surroundings(variables: Environment, clients: DisposableStack) {
+export function surroundings(variables: Environment) {
   return {
     variables,
     print,
@@ -21,8 +13,6 @@ export function surroundings(variables: Environment, clients: DisposableStack) {
     readFile: readSmallFile,
     isTerminal: Boolean(process.stdout.isTTY),
     showsProgress: Boolean(process.stderr.isTTY) && variables['TERM'] !== 'dumb',
-    connect: () => connect(clients, variables),
-    currentNamespace: () => currentNamespace(variables),
   };
 }
 
@@ -39,11 +29,4 @@ function readSmallFile(path: string): string {
     length += more;
   }
   throw new RangeError('is larger than 1 MiB');
-}
-
-function connect(clients: DisposableStack, variables: Environment): KubeClient {
-  const credentials = findCredentials(variables, systemClock);
-  const client = clients.adopt(createKubeClient(credentials, systemClock), (one) => one.close());
-  const progress = (line: string) => complain(`kubernetes-vault: ${line}\n`);
-  return patientKubeClient(client, patience('the API server', systemClock, progress));
 }

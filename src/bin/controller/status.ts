@@ -23,7 +23,7 @@ import { parseFilter, timeText } from '../../controller/status/status.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { GetTextOptions } from '../../shared/base/get-text.ts';
 import { forEachInSlices } from '../../shared/base/time-slices.ts';
-import { DEFAULT_STATUS_PORT } from '../../shared/config/status-port.ts';
+import { DEFAULT_STATUS_PORT } from '../../shared/config/ports.ts';
 import { startHealthServer } from '../../shared/telemetry/health.ts';
 import { serve } from '../../shared/telemetry/http-server.ts';
 import type { OldestChecks } from '../../shared/telemetry/metrics/oldest-checks.ts';

@@ -5,9 +5,8 @@ import { text } from '../../shared/base/json.ts';
 import { checkChoice } from '../../shared/kube/api/check-choice.ts';
 import { choiceIn, withChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { beginLogin, type Caller, type VaultDeps } from '../common/caller/login.ts';
-import { withAccessFile } from '../common/inputs/access-file.ts';
 import { readInputs } from '../common/inputs/all-inputs.ts';
-import { type Input, namespaceOf } from '../common/inputs/inputs.ts';
+import { type Input, namespaceOf, withAnyAccessFile } from '../common/inputs/inputs.ts';
 import { releaseOf } from '../common/inputs/operands.ts';
 import type { Rendering } from '../common/inputs/render.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
@@ -56,7 +55,7 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     onProgress: (done: number, total: number) => showProgress(done, total, deps),
   };
   try {
-    const stated = withAccessFile(flags, deps.readFile);
+    const stated = await withAnyAccessFile(flags, deps.readFile);
     // The access file takes precedence, because it may have a change that is not applied yet.
     const policies =
       stated.vault && stated.permissions === undefined ? new PolicyList() : undefined;

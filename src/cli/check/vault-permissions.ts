@@ -14,10 +14,9 @@ import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../shared/wire/namesp
 import { ownerOfRole } from '../../shared/wire/role-name.ts';
 import { DERIVED_MARKS } from '../common/access/marks.ts';
 import { namesInVault } from '../common/access/plan.ts';
-import { parsePolicy } from '../common/access/policy-parser.ts';
+import { parsePolicy, ROLE_TEMPLATE } from '../common/access/policy-parser.ts';
 import type { Alongside, Caller } from '../common/caller/login.ts';
 import { mapInPool } from '../common/caller/pool.ts';
-import { ROLE_TEMPLATE } from '../common/configure/folders.ts';
 import { asInGrant } from '../common/lint/own-folder.ts';
 import { Permissions } from '../common/model/permissions.ts';
 

@@ -2,8 +2,7 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { beginLogin, type Caller, type VaultDeps } from '../common/caller/login.ts';
-import { withAccessFile } from '../common/inputs/access-file.ts';
-import { type Input, namespaceOf, readInput } from '../common/inputs/inputs.ts';
+import { type Input, namespaceOf, readInput, withAnyAccessFile } from '../common/inputs/inputs.ts';
 import { type Operands, pathsOf, releaseOf, separateChart } from '../common/inputs/operands.ts';
 import { isFile, isFolder } from '../common/inputs/paths.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
@@ -34,7 +33,7 @@ const NOT_STARTED = 2;
 
 export async function runApp(command: RunCommand, deps: RunDeps): Promise<number> {
   try {
-    return passOn(await runAndCleanUp(withAccessFile(command, deps.readFile), deps));
+    return passOn(await runAndCleanUp(await withAnyAccessFile(command, deps.readFile), deps));
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     deps.complain(formatInputError('the command was not started', error));

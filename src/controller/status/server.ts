@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { messageOf } from '../../shared/base/errors.ts';
 import { SERVER_LIMITS, type TextAnswer, textHandler } from '../../shared/telemetry/http-server.ts';
@@ -44,7 +44,7 @@ export function statusServer(
 ): Server {
   const routes = {
     '/': () => ok('text/html', PAGE),
-    '/page.js': async () => ok('text/javascript', await readFile(SCRIPT, 'utf8')),
+    '/page.js': () => ok('text/javascript', readFileSync(SCRIPT, 'utf8')),
     '/status.json': (query: URLSearchParams) =>
       read(query.get('filter') ?? '').then(
         (status) => json(status),

@@ -1,5 +1,6 @@
 import { parseBoolean } from '../base/user-text.ts';
 import { parseAuthMount } from '../wire/vault-address.ts';
+import { parsePort } from './ports.ts';
 import { type ConfigProblem, MISSING } from './problem.ts';
 import {
   DEFAULT_APPROLE_MOUNT,
@@ -8,7 +9,6 @@ import {
   DEFAULT_PEER_PORT,
   DEFAULT_RAFT_PORT,
 } from './schema/configuration.ts';
-import { parsePort } from './schema/value-types.ts';
 import { isSet, positionOf, scalarAt, valueAt, type YamlTree } from './yaml/tree.ts';
 
 /** The sources of the controller's token. Exactly one is required. */

@@ -15,12 +15,13 @@ const REPORT_LOADS = `process.getBuiltinModule('module').registerHooks({
 
 /** None of them finds what it needs, so each ends as soon as its code has been loaded. */
 const LIMITS: readonly (readonly [args: string[], kilobytes: number, output: RegExp])[] = [
-  [['version'], 220, /^\d+\.\d+/],
-  [['__complete', '--', 'kubernetes-vault check --str'], 220, /^--strict\t/m],
-  [['__complete', '--', 'kubernetes-vault --context '], 400, /^words$/m],
-  [['status'], 290, /kubectl/],
-  [['check', 'missing.yaml'], 1_900, /not checked/],
-  [['run', 'missing.yaml', '--', 'true'], 1_900, /not started/],
+  [['version'], 160, /^\d+\.\d+/],
+  [['__complete', '--', 'kubernetes-vault check --str'], 160, /^--strict\t/m],
+  [['__complete', '--', 'kubernetes-vault apply --reg'], 220, /^--registry\t/m],
+  [['__complete', '--', 'kubernetes-vault --context '], 340, /^words$/m],
+  [['status'], 220, /kubectl/],
+  [['check', 'missing.yaml'], 1_550, /not checked/],
+  [['run', 'missing.yaml', '--', 'true'], 1_550, /not started/],
   [['--config', COMMAND], 1_400, /command\.mjs:\d+/],
 ];
 
@@ -35,6 +36,6 @@ for (const [args, kilobytes, output] of LIMITS) {
     const files = stderr.match(/(?<=^LOADED ).*/gm) ?? [];
     const bytes = files.reduce((sum, url) => sum + statSync(new URL(url)).size, 0);
     assert.ok(bytes <= kilobytes * 1_000, `${bytes} bytes`);
-    assert.ok(files.length > 1 && files.length <= 7, files.join('\n'));
+    assert.ok(files.length > 1 && files.length <= 8, files.join('\n'));
   });
 }

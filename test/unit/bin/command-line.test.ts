@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { addSubcommands } from '../../../src/bin/command-line/all-subcommands.ts';
 import { type CommandLine, parseCommandLine } from '../../../src/bin/command-line/parse.ts';
-import { addSubcommands } from '../../../src/bin/command-line/subcommands.ts';
 import type { DoctorCommand } from '../../../src/cli/doctor/deps.ts';
 
 const IMAGE_CONFIG = '/kubernetes-vault/kubernetes-vault.yml';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { addSubcommands } from '../../../src/bin/command-line/all-subcommands.ts';
 import { parseCommandLine } from '../../../src/bin/command-line/parse.ts';
-import { addSubcommands } from '../../../src/bin/command-line/subcommands.ts';
 import { allCommands, wordsOf } from '../../../tools/docs/commands.ts';
 
 function parse(...args: string[]) {

@@ -133,3 +133,7 @@ function unquoted(token: string): string {
     return token.slice(1, -1);
   }
 }
+
+/** Vault's template for the name of the caller's role. It captures the accessor of the auth mount. */
+export const ROLE_TEMPLATE =
+  /\{\{ *identity\.entity\.aliases\.([^.{}]+)\.metadata\.role_name *\}\}/g;

@@ -2,12 +2,13 @@
  * Who can read the namespaces' folders. A run is refused for what it would newly open, and warns of what is open already.
  * Both go by the policies, because a mount's description names only the newest folder.
  */
+
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { ownerOfRole } from '../../../shared/wire/role-name.ts';
 import { describedLayout, EARLIER_RULE, EARLIER_RULES, groupsMarkedIn } from '../access/marks.ts';
 import { FORMS } from '../access/options/names.ts';
 import { namesInVault, type SetupPlan, SHARED_FOLDER } from '../access/plan.ts';
-import { parsePolicy } from '../access/policy-parser.ts';
+import { parsePolicy, ROLE_TEMPLATE } from '../access/policy-parser.ts';
 import { engineOf, kvPath } from './engines.ts';
 import { pathOf, rulesIn } from './policy-text.ts';
 import { Refusal } from './refusal.ts';
@@ -16,9 +17,6 @@ import { assignedRolesIn, otherClusters, policyPath } from './vault-state.ts';
 
 /** Folders as `vault kv get` writes them, such as `secret/apps/{namespace}/`. */
 type Layout = string;
-
-export const ROLE_TEMPLATE =
-  /\{\{ *identity\.entity\.aliases\.([^.{}]+)\.metadata\.role_name *\}\}/g;
 
 function layoutOf(folder: string): Layout {
   return `${namespaceFolder(folder, NAMESPACE_PLACEHOLDER)}/`;

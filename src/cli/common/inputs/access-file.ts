@@ -12,7 +12,6 @@ export function withAccessFile<Command extends Input>(
   command: Command,
   readFile: ReadFile,
 ): Command {
-  if (command.accessFile === undefined) return command;
   try {
     const options = loadOptions({ filename: command.accessFile }, readFile);
     return {

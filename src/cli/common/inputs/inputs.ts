@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
-import type { Environment } from '../../../shared/base/user-text.ts';
+import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
 import { currentNamespace } from '../../../shared/kube/api/credentials.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { filesIn, readManifest } from '../manifests/manifest-files.ts';
@@ -149,4 +149,16 @@ function remedyForEmpty(name: string): string {
   return isFolder(name)
     ? 'name the folder that has the manifests'
     : 'name only Kubernetes manifests';
+}
+
+/**
+ * Loads the access file's schema only if there is such a file.
+ * @throws InputError
+ */
+export async function withAnyAccessFile<Command extends Input>(
+  command: Command,
+  readFile: ReadFile,
+): Promise<Command> {
+  if (command.accessFile === undefined) return command;
+  return (await import('./access-file.ts')).withAccessFile(command, readFile);
 }

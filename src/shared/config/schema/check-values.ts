@@ -10,7 +10,8 @@ import {
   type YamlTree,
 } from '../yaml/tree.ts';
 import type { FileFormat } from './file-format.ts';
-import { InvalidValue, splitList } from './value-types.ts';
+import { InvalidValue } from './invalid-value.ts';
+import { splitList } from './value-types.ts';
 
 /** Checks each value by itself. Adds what is wrong to `problems`, with its line and how to fix it. */
 export function checkValues<T>(

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import { DEFAULT_REVERSE_PORT } from '../../wire/push.ts';
+import { DEFAULT_STATUS_PORT } from '../ports.ts';
 import { keyPath } from '../problem.ts';
-import { DEFAULT_STATUS_PORT } from '../status-port.ts';
 import { fileFormat } from './file-format.ts';
 import {
   approlePattern,

@@ -12,30 +12,8 @@ import {
   readVaultAddress,
 } from '../../wire/vault-address.ts';
 import { compileGoRegex, compileWholeGoRegex } from '../go-regex.ts';
-
-interface Details {
-  /** The refused text, if the message may begin with it. */
-  readonly text?: string;
-  /** Whether `textLine` is only a part of the value. */
-  readonly isPart?: boolean;
-  /** A valid value. By default, the example in the reference. */
-  readonly example?: string;
-  /** The corrected value, where it is clear. */
-  readonly meant?: string | undefined;
-  /** What to do, if no other value would help. It replaces the example. */
-  readonly remedy?: string;
-}
-
-/** What is wrong with a value. */
-export class InvalidValue {
-  readonly message: string;
-  readonly details: Details;
-
-  constructor(message: string, details: Details = {}) {
-    this.message = message;
-    this.details = details;
-  }
-}
+import { parsePort } from '../ports.ts';
+import { InvalidValue } from './invalid-value.ts';
 
 /** The schema of a single value. `title` names its type in the reference, such as `port`. */
 export function value<T>(title: string, read: (text: string) => T | InvalidValue) {
@@ -73,11 +51,6 @@ export function word<const T extends string>(words: readonly T[]) {
     (text) => words.find((word) => word.toLowerCase() === text.toLowerCase()),
     `is not one of ${words.join(', ')}`,
   ).check(z.meta({ enum: words }));
-}
-
-export function parsePort(text: string): number | undefined {
-  const number = Number(text);
-  return Number.isInteger(number) && number > 0 && number < 65_536 ? number : undefined;
 }
 
 export const port = reading('port', parsePort, 'is not a port, a whole number from 1 to 65535');

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod/mini';
+import { addSubcommands } from '../../../../src/bin/command-line/all-subcommands.ts';
 import { parseCommandLine } from '../../../../src/bin/command-line/parse.ts';
-import { addSubcommands } from '../../../../src/bin/command-line/subcommands.ts';
 import { invocationOf } from '../../../../src/cli/common/access/invocation.ts';
 import { loadOptions } from '../../../../src/cli/common/access/options/load-options.ts';
 import {

@@ -2,7 +2,7 @@
  * Reads the names and paths of the flags and of the access file. They end up in a shell script, in HCL and in policies, so
  * nothing passes that is special to one of those.
  */
-import { InvalidValue } from '../../../../shared/config/schema/value-types.ts';
+import { InvalidValue } from '../../../../shared/config/schema/invalid-value.ts';
 import { EVERY_NAMESPACE } from '../../../../shared/wire/access.ts';
 import { NAMESPACE_PLACEHOLDER } from '../../../../shared/wire/namespace-folder.ts';
 

@@ -1,7 +1,7 @@
 /** The form of the access file's `secrets`. The entries have the keys of a VaultSecret's spec, so one can be copied to the other. */
 import * as z from 'zod/mini';
+import { InvalidValue } from '../../../../shared/config/schema/invalid-value.ts';
 import {
-  InvalidValue,
   key,
   section,
   textLine,

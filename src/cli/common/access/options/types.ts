@@ -2,11 +2,11 @@
 import { resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import * as z from 'zod/mini';
+import { InvalidValue } from '../../../../shared/config/schema/invalid-value.ts';
 import {
   file,
   flag,
   hostName,
-  InvalidValue,
   key,
   list,
   section,
