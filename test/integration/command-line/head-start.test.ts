@@ -47,6 +47,12 @@ for (const [line, early] of [
     assert.match(await send(WEB), /^value/);
   });
 
+  test(`${command} takes a KV engine from the login's answer, and doesn't look it up`, async () => {
+    await using proxy = await faultyProxy(vault.addr);
+    assert.match(await start(line, proxy, { VAULT_TOKEN: vault.rootToken })(WEB), /^value/);
+    assert.deepEqual(proxy.callsTo(/^sys\/internal\/ui\/mounts\//), []);
+  });
+
   test(`${command} reports only an invalid input, whatever Vault does meanwhile`, async () => {
     for (const fault of [
       { kind: 'hang' },
@@ -57,15 +63,14 @@ for (const [line, early] of [
       const send = start(line, proxy, { VAULT_TOKEN: vault.rootToken });
       await until('the login', () => proxy.callsTo(LOGIN).length > 0);
       const printed = await send('{');
-      assert.match(printed, /^kubernetes-vault: the \w+ w\w+ not (started|checked)/);
-      assert.doesNotMatch(printed, /Vault/);
+      assert.match(printed, /^error: .*\n {2}standard input is not valid YAML on line 1\n$/);
       assert.equal(proxy.callsTo(LOGIN).length, 1);
     }
   });
 
   test(`${command} starts no token helper for an invalid input`, async () => {
     await using proxy = await faultyProxy(vault.addr);
-    using home = new ScratchFolder('head-start');
+    const home = new ScratchFolder('head-start');
     const helper = home.write('helper', '#!/bin/sh\n: > ~/started\n');
     chmodSync(helper, 0o700);
     home.write('.vault', `token_helper = "${helper}"\n`);

@@ -2,7 +2,7 @@
 import { secretsRequestedBy } from '../../../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import type { SecretAnswer } from '../../../pod/secrets/read/answer.ts';
-import { type Engine, parseEngine } from '../../../pod/secrets/read/engine.ts';
+import type { Engine } from '../../../pod/secrets/read/engine.ts';
 import { SecretReader } from '../../../pod/secrets/read/reader.ts';
 import {
   looksLikeAction,
@@ -13,7 +13,6 @@ import {
 import { type Output, OutputError, renderOutputs } from '../../../pod/secrets/write/outputs.ts';
 import { systemRandom } from '../../../shared/base/clock.ts';
 import { type Fields, fields } from '../../../shared/base/json.ts';
-import { nearestName } from '../../../shared/base/nearest-name.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { ask } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
@@ -25,6 +24,7 @@ import { readEntry } from '../../../writer/read-entry.ts';
 import type { Source } from '../../../writer/sources.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { Caller } from './login.ts';
+import { engineIn, listedKvEngine, nearestPath } from './mount-list.ts';
 import { mapInPool, READS_AT_ONCE } from './pool.ts';
 
 export class DeniedError extends InitError {
@@ -179,6 +179,11 @@ export class CallerRenderer {
     const { mounts } = this.#reader;
     const cached = mounts.cached(request.path);
     if (cached !== undefined) return cached;
+    const listed = listedKvEngine(this.#caller.visibleMounts, request.path);
+    if (listed !== undefined) {
+      mounts.remember(listed);
+      return listed;
+    }
     const lookup = this.#lookups.get(request.path) ?? mounts.lookUp(request.path);
     this.#lookups.set(request.path, lookup);
     try {
@@ -190,9 +195,7 @@ export class CallerRenderer {
 
   /** A token that may list all engines learns their types without any right in them. */
   async listedEngineOf({ path }: SecretRequest): Promise<Engine | undefined> {
-    const all = Object.entries((await this.#allMounts()) ?? {});
-    const [mount, description] = all.find(([one]) => `${path}/`.startsWith(one)) ?? [];
-    return parseEngine({ ...fields(description), path: mount }, '', path);
+    return engineIn((await this.#allMounts()) ?? {}, path);
   }
 
   /** @throws InitError, which can be a DeniedError, or InputError if Vault is unavailable */
@@ -287,17 +290,4 @@ function quotes({ source }: PlannedFile, path: string): boolean {
   const { source: text, folder } = source.template;
   const relative = folder && path.startsWith(`${folder}/`) ? `.${path.slice(folder.length)}` : path;
   return [path, relative].some((one) => text.includes(`secret "${one}"`));
-}
-
-const USUAL_KV_MOUNT = /^(secrets?|kv)\b/;
-
-/** Corrects a misspelt mount, replaces another usual name of a KV mount, or adds a mount that was left out. */
-function nearestPath(path: string, mounts: readonly string[]): string | undefined {
-  const [first = '', ...rest] = path.split('/');
-  const names = mounts.map((mount) => mount.slice(0, -1));
-  const meant = nearestName(first, names);
-  if (meant !== undefined) return meant === first ? undefined : [meant, ...rest].join('/');
-  const kv = names.find((name) => USUAL_KV_MOUNT.test(name));
-  if (kv === undefined || looksLikeAction(path)) return undefined;
-  return [kv, ...(USUAL_KV_MOUNT.test(first) ? [] : [first]), ...rest].join('/');
 }
