@@ -144,9 +144,9 @@ export const CASES: readonly Case[] = [
   },
 ];
 
-/** The program is executed, because its first line has options for Node. */
+/** Runs the file that an installation runs. */
 function cli({ dist }: Stage, words: string, verify: Job['verify']): Job {
-  return { command: [builtProgram('kubernetes-vault', dist), ...words.split(' ')], verify };
+  return { command: [join(dist, 'command.mjs'), ...words.split(' ')], verify };
 }
 
 function manifest({ administrator }: Stage, objects: readonly object[]): string {
