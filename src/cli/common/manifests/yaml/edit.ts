@@ -51,28 +51,26 @@ export function editDocument(
   return `${document.directives.docStart ? '---\n' : ''}${blockText(wanted, '')}\n`;
 }
 
-/** Keeps the first and the last entry at each level, so that the value's text begins and ends with the same lines. */
-function endsOf(value: unknown): unknown {
+/** Keeps only the entries on the way to the first and the last scalar, so that the text begins and ends with the same lines. */
+function endsOf(value: unknown, keepsFirst = true, keepsLast = true): unknown {
   if (!hasEntries(value)) return value;
-  const isEnd = (_: unknown, index: number, all: unknown[]) =>
-    index === 0 || index === all.length - 1;
-  return mapEntries(value, endsOf, isEnd);
+  const entries = Object.entries(value);
+  const kept = entries.flatMap(([key, inner], index) => {
+    const [isFirst, isLast] = [
+      keepsFirst && index === 0,
+      keepsLast && index === entries.length - 1,
+    ];
+    return isFirst || isLast ? [[key, endsOf(inner, isFirst, isLast)] as const] : [];
+  });
+  return Array.isArray(value) ? kept.map(([, item]) => item) : Object.fromEntries(kept);
 }
 
 /** Shortens the `parts` of the value. */
 function withEndsOf(parts: ReadonlySet<unknown>, value: unknown): unknown {
   if (!hasEntries(value) || parts.has(value)) return endsOf(value);
-  return mapEntries(value, (inner) => withEndsOf(parts, inner));
-}
-
-function mapEntries(
-  collection: object,
-  change: (value: unknown) => unknown,
-  isKept: (entry: unknown, index: number, all: unknown[]) => boolean = () => true,
-): unknown {
-  if (Array.isArray(collection)) return collection.filter(isKept).map(change);
-  const kept = Object.entries(collection).filter(isKept);
-  return Object.fromEntries(kept.map(([key, value]) => [key, change(value)]));
+  if (Array.isArray(value)) return value.map((item) => withEndsOf(parts, item));
+  const entries = Object.entries(value).map(([key, field]) => [key, withEndsOf(parts, field)]);
+  return Object.fromEntries(entries);
 }
 
 function hasValue(text: string, wanted: unknown): boolean {
