@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { POOL_SIZE } from '../../src/cli/common/caller/pool.ts';
+import type { ControlPlane } from '../../test/support/real/control-plane.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import type { File } from './inputs.ts';
 import type { Job } from './job.ts';
@@ -62,6 +63,28 @@ export function requesting(url: string, count: number, token = ''): Job {
       .then((answer) => require('stream/consumers').json(answer).then(() => answer.statusCode));
     Promise.all(Array.from({ length: count }, one)).then((all) => console.log(all.filter((code) => code === 200).length));`;
   return printing([script, url, String(count), token], count);
+}
+
+/** For each VaultSecret, reads its secret from Vault and creates a Secret, 32 at a time. It has an administrator's tokens. */
+export function copying(plane: ControlPlane, vault: string, token: string, count: number): Job {
+  const script = `const [, api, apiToken, vault, vaultToken] = process.argv;
+    const send = (url, token, body) => new Promise((resolve) => require(new URL(url).protocol.slice(0, -1))
+      .request(url, { method: body ? 'POST' : 'GET', headers: { authorization: 'Bearer ' + token } }, resolve)
+      .end(JSON.stringify(body))).then(require('stream/consumers').json);
+    const copy = async ({ metadata: { namespace }, spec: { from } }) => {
+      const { data } = await send(vault + '/v1/secret/data/apps/' + namespace + from.slice(1), vaultToken);
+      const secret = { metadata: { name: from.slice(2) }, stringData: data.data };
+      return (await send(api + '/api/v1/namespaces/' + namespace + '/secrets', apiToken, secret)).kind === 'Secret';
+    };
+    send(api + '/apis/secret.boostport.com/v1/vaultsecrets', apiToken).then(async ({ items }) => {
+      let copied = 0;
+      await Promise.all(Array.from({ length: 32 }, async () => {
+        while (items.length > 0) if (await copy(items.pop())) copied += 1;
+      }));
+      console.log(copied);
+    });`;
+  const job = printing([script, plane.url, plane.adminToken, vault, token], count);
+  return { ...job, variables: { NODE_EXTRA_CA_CERTS: plane.caFile } };
 }
 
 function printing([script = '', ...args]: readonly string[], count: number): Job {

@@ -1,6 +1,6 @@
 /** The rows of the scenario `commands`: what runs, how its result is verified, and its baseline. */
 import assert from 'node:assert/strict';
-import { copyFileSync, globSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, globSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
@@ -19,7 +19,6 @@ import { aStatus, NOW } from '../../test/support/status.ts';
 import { REQUESTS_AT_ONCE } from '../operator/stage.ts';
 import type { COLUMNS } from '../report/command-line.ts';
 import { agent, assertWritten, bareNode, newFolder, parsing, requesting } from './baselines.ts';
-import type { Traffic } from './distant-vault.ts';
 import {
   deployment,
   type File,
@@ -31,18 +30,18 @@ import {
   times,
   workloads,
 } from './inputs.ts';
-import type { Job } from './job.ts';
+import type { Job, Pair } from './job.ts';
 import { HOME, SETUP, type Stage } from './stage.ts';
-
-/** Our job, and the baseline's, which can depend on what ours has sent to Vault. */
-type Pair = readonly [ours: Job, baseline: (traffic: Traffic) => Job];
+import { OBJECTS, writersStart } from './writer.ts';
 
 export interface Case {
   readonly command: string;
   /** A text names an input that has only one size. */
   readonly input: readonly [count: keyof Size, noun: string] | string;
-  readonly baseline: 'Agent' | 'parsing' | 'requests' | 'Node';
+  readonly baseline: 'Agent' | 'parsing' | 'requests' | 'copying' | 'Node';
   readonly usesVault: boolean;
+  /** It takes so long that it runs only with Vault far away. */
+  readonly isSlow?: true;
   /** The most that a column may show for the large input, with Vault far away. */
   readonly target?: readonly [
     column: (typeof COLUMNS)[keyof typeof COLUMNS][number],
@@ -135,12 +134,26 @@ export const CASES: readonly Case[] = [
     ...BESIDE_REQUESTS,
     prepare: cleanup,
   },
-  // It comes last, because that of another version changes Vault.
+  // These come last, because they change Vault. `setup` does if it is of another version.
   {
     command: '`setup` and its script',
     input: ['namespaces', 'grant'],
     ...BESIDE_REQUESTS,
     prepare: setup,
+  },
+  {
+    command: '`apply --skip-helm`',
+    input: ['groups', 'new group'],
+    ...BESIDE_REQUESTS,
+    prepare: apply,
+  },
+  {
+    command: 'the cluster’s writer',
+    input: `${OBJECTS.toLocaleString('en')} new VaultSecrets`,
+    baseline: 'copying',
+    usesVault: true,
+    isSlow: true,
+    prepare: writersStart,
   },
 ];
 
@@ -329,4 +342,21 @@ function setup(stage: Stage, count: number): Pair {
     verify: occurrences(/\bteam-\d+/g, count),
   };
   return [ours, sameRequests(stage)];
+}
+
+/** Adds groups to the stage's access file. The first run removes those of the previous row. */
+async function apply(stage: Stage, count: number): Promise<Pair> {
+  const { administrator } = stage;
+  const words = (file: string) => `apply -f ${file} --skip-helm --yes`;
+  await administrator.types(`kubernetes-vault ${words('access.yaml')}`);
+  const groups = times(count, (at) => ({
+    name: `previews-${at}`,
+    namespaces: [`pr-${at}-*`],
+    folder: `previews/app-${at}`,
+    read: ['secret/shared/sandbox'],
+  }));
+  const access = readFileSync(administrator.folder.file('access.yaml'), 'utf8');
+  const file = administrator.folder.write('groups.yaml', access + stringify({ groups }));
+  const verify = () => assert.equal(administrator.values().namespaceRoles.groups.length, count);
+  return [cli(stage, words(file), verify), sameRequests(stage)];
 }

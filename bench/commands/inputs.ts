@@ -3,7 +3,15 @@ import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 
 export const SIZES = {
-  small: { secrets: 1, inTemplate: 1, workloads: 1, namespaces: 3, deleted: 1, waiting: 1 },
+  small: {
+    secrets: 1,
+    inTemplate: 1,
+    workloads: 1,
+    namespaces: 3,
+    deleted: 1,
+    waiting: 1,
+    groups: 1,
+  },
   large: {
     secrets: 50,
     inTemplate: 20,
@@ -11,6 +19,7 @@ export const SIZES = {
     namespaces: 300,
     deleted: 100,
     waiting: 2_000,
+    groups: 50,
   },
 } as const;
 

@@ -1,5 +1,5 @@
 import { execute } from '../../test/support/execute.ts';
-import type { Traffic } from './distant-vault.ts';
+import type { DistantVault, Traffic } from './distant-vault.ts';
 import type { Stage } from './stage.ts';
 
 /** A process that is timed from its start to its exit, which must be with 0. */
@@ -7,11 +7,16 @@ export interface Job {
   readonly command: readonly string[];
   /** Besides those of an administrator. */
   readonly variables?: NodeJS.ProcessEnv;
+  /** If it uses another Vault than the stage's. */
+  readonly proxy?: DistantVault;
   /** Runs while the process does. The signal says that it has ended. */
   readonly meanwhile?: (signal: AbortSignal) => Promise<void>;
   /** Throws unless the process has done all of its work. */
   readonly verify: (stdout: string) => void;
 }
+
+/** Our job, and the baseline's, which can depend on what ours has sent to Vault. */
+export type Pair = readonly [ours: Job, baseline: (traffic: Traffic) => Job];
 
 export interface Cost extends Traffic {
   /** Both in seconds. CPU time includes that of child processes. */
@@ -23,11 +28,9 @@ export interface Cost extends Traffic {
 const TIMED = ['-c', 'TIMEFORMAT="\n%3R %3U %3S"; time "$@"', 'bash'];
 
 /** @throws Error if the process fails, or its result is wrong */
-export async function costOf(
-  { administrator, proxy }: Stage,
-  job: Job,
-  delayMs: number,
-): Promise<Cost> {
+export async function costOf(stage: Stage, job: Job, delayMs: number): Promise<Cost> {
+  const { administrator } = stage;
+  const proxy = job.proxy ?? stage.proxy;
   const env = { ...administrator.environment, ...job.variables };
   const ended = new AbortController();
   proxy.moveTo(delayMs);

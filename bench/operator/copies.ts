@@ -10,7 +10,7 @@ export interface Copies {
 
 const COPIED_WITHIN_MS = 420_000;
 
-export function watchCopies({ plane, undo }: Stage): Copies {
+export function watchCopies({ plane, undo }: Pick<Stage, 'plane' | 'undo'>): Copies {
   const seen = new Map<string, Pick<Change, 'value' | 'at'>>();
   const access = { url: plane.url, ca: plane.caPem, token: plane.adminToken };
   const watch = undo.use(

@@ -14,15 +14,16 @@ import { collectionOf } from '../../test/support/real/kube-objects.ts';
 import { freePort } from '../../test/support/real/process/free-port.ts';
 import { Administrator } from '../../test/support/setup.ts';
 import { until } from '../../test/support/until.ts';
-import { type Program, startProgram } from '../rig/program.ts';
-import { createPod, keepProbing, reportPhase, sandboxOf } from './process-pod.ts';
-import { copyName, type Installed, type Stage, signingKeys } from './stage.ts';
+import { type Launch, type Program, startProgram } from '../rig/program.ts';
+import { createPod, keepProbing, type Place, reportPhase, sandboxOf } from './process-pod.ts';
+import { copyName, type Installed, type SecretInVault, type Stage, signingKeys } from './stage.ts';
 
 /** The name of the release, its namespace, its Deployment and its Service. */
 const NAME = 'kubernetes-vault';
 const READY_WITHIN_MS = 120_000;
 const WRITER_IP = '127.9.1.1';
 
+type Servers = Pick<Stage, 'plane' | 'vault' | 'intervalSeconds'>;
 type Containers = [sidecar: Program, idle: Program];
 
 /** The controllers already run, because the leader's polls are part of the writer's work. */
@@ -30,14 +31,8 @@ export async function installOurs(stage: Stage): Promise<Installed> {
   const controllers = await installControllers(stage, true);
   const deployment = await deploymentOf(stage, `${NAME}-writer`);
   const pod = await createPod(stage, deployment, WRITER_IP);
-  const { apiVersion, kind } = VAULT_SECRET;
   return {
-    objectFor: ({ namespace, name }) => ({
-      apiVersion,
-      kind,
-      metadata: { namespace, name: copyName('ours', name) },
-      spec: { from: `./${name}` },
-    }),
+    objectFor: vaultSecretFor,
     async start() {
       const writer = await startWriter(stage, pod);
       await stage.plane.request(
@@ -50,6 +45,26 @@ export async function installOurs(stage: Stage): Promise<Installed> {
       return { ours: [...controllers, writer], writer: [writer] };
     },
   };
+}
+
+export function vaultSecretFor({ namespace, name }: SecretInVault): KubeObject {
+  const { apiVersion, kind } = VAULT_SECRET;
+  const metadata = { namespace, name: copyName('ours', name) };
+  return { apiVersion, kind, metadata, spec: { from: `./${name}` } };
+}
+
+/**
+ * Installs the chart, and says how to start its writer. No controller runs.
+ * @param addressForPods where the writer finds Vault
+ */
+export async function installWriter(
+  stage: Place & Servers,
+  addressForPods: string,
+  program: string,
+): Promise<Launch> {
+  await installChart(stage, true, addressForPods);
+  const pod = await createPod(stage, await deploymentOf(stage, `${NAME}-writer`), WRITER_IP);
+  return await launchOfWriter(stage, pod, program);
 }
 
 export async function installControllers(stage: Stage, realSecrets = false): Promise<Program[]> {
@@ -67,14 +82,15 @@ export async function installControllers(stage: Stage, realSecrets = false): Pro
 }
 
 async function installChart(
-  { plane, vault, intervalSeconds }: Stage,
+  { plane, vault, intervalSeconds }: Servers,
   realSecrets: boolean,
+  addressForPods = vault.addr,
 ): Promise<void> {
   const { issuer } = await plane.request<KubeObject>('GET', '/.well-known/openid-configuration');
   const administrator = new Administrator(vault);
   await administrator.setsUp({
     cluster: { name: 'prod', id: 'bench', issuer, keys: await signingKeys(plane), policyApi: 'v1' },
-    vault: { address: vault.addr, addressForPods: vault.addr, ca: vault.caPem },
+    vault: { address: vault.addr, addressForPods, ca: vault.caPem },
     kv: 'secret',
     folder: 'apps',
     namespace: NAME,
@@ -96,7 +112,7 @@ async function installChart(
   );
 }
 
-function deploymentOf({ plane }: Stage, name: string): Promise<KubeObject> {
+function deploymentOf({ plane }: Place, name: string): Promise<KubeObject> {
   return plane.request('GET', `/apis/apps/v1/namespaces/${NAME}/deployments/${name}`);
 }
 
@@ -133,7 +149,11 @@ async function startController(stage: Stage, pod: KubeObject): Promise<Program> 
   return controller;
 }
 
-async function startWriter(stage: Stage, pod: KubeObject): Promise<Program> {
+async function launchOfWriter(
+  stage: Place,
+  pod: KubeObject,
+  program = builtProgram('kubernetes-vault-writer'),
+): Promise<Launch & { port: number }> {
   const [container] = pod.spec.containers;
   const { folder, env, localized } = await sandboxOf(stage, pod, container);
   const directory = localized(container.args[0]);
@@ -142,21 +162,24 @@ async function startWriter(stage: Stage, pod: KubeObject): Promise<Program> {
   const config = parseDocument(localized(readFileSync(configFile, 'utf8')));
   config.setIn(['health', 'port'], port);
   writeFileSync(configFile, String(config));
+  return {
+    port,
+    name: pod.metadata.name,
+    command: process.execPath,
+    // The chart's command has the options of Node between Node itself and the program.
+    args: [...container.command.slice(1, -1), program, directory],
+    env: { ...env, LISTEN_ADDRESS: WRITER_IP },
+    log: join(folder, 'writer.log'),
+  };
+}
 
-  const writer = stage.undo.use(
-    startProgram({
-      name: pod.metadata.name,
-      command: process.execPath,
-      // The chart's command has the options of Node between Node itself and the program.
-      args: [...container.command.slice(1, -1), builtProgram('kubernetes-vault-writer'), directory],
-      env: { ...env, LISTEN_ADDRESS: WRITER_IP },
-      log: join(folder, 'writer.log'),
-    }),
-  );
+async function startWriter(stage: Stage, pod: KubeObject): Promise<Program> {
+  const { port, ...launch } = await launchOfWriter(stage, pod);
+  const writer = stage.undo.use(startProgram(launch));
   const get = (path: string) => fetch(`http://${WRITER_IP}:${port}${path}`);
   await ready(writer, get);
   await reportPhase(stage, pod, 'Running');
-  keepProbing(stage, container, get);
+  keepProbing(stage, pod.spec.containers[0], get);
   return writer;
 }
 

@@ -5,6 +5,9 @@ import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { replaceFile } from '../../test/support/real/scratch-folder.ts';
 import type { Stage } from './stage.ts';
 
+/** Where pods are created, and where their volumes go. */
+export type Place = Pick<Stage, 'plane'> & { readonly lab: Pick<Stage['lab'], 'folder'> };
+
 export interface Sandbox {
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
@@ -14,7 +17,7 @@ export interface Sandbox {
 
 /** Creates a pod of a Deployment, and returns it as the admission policies have changed it. */
 export async function createPod(
-  { plane }: Stage,
+  { plane }: Place,
   deployment: KubeObject,
   ip: string,
   query = '',
@@ -33,7 +36,7 @@ export async function createPod(
 }
 
 export async function sandboxOf(
-  stage: Stage,
+  stage: Place,
   pod: KubeObject,
   container: KubeObject,
 ): Promise<Sandbox> {
@@ -68,7 +71,7 @@ export async function sandboxOf(
 }
 
 async function filesOf(
-  { plane }: Stage,
+  { plane }: Place,
   pod: KubeObject,
   { configMap, downwardAPI, projected }: KubeObject,
 ): Promise<[name: string, text: string][]> {

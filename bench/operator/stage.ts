@@ -46,7 +46,10 @@ export interface Change extends SecretInVault {
 
 export const REQUESTS_AT_ONCE = 8;
 
-export function secretsOf({ namespaces, names }: Stage): SecretInVault[] {
+export function secretsOf({
+  namespaces,
+  names,
+}: Pick<Stage, 'namespaces' | 'names'>): SecretInVault[] {
   return namespaces.flatMap((namespace) => names.map((name) => ({ namespace, name })));
 }
 
@@ -55,7 +58,10 @@ export function copyName(tool: Tool, name: string): string {
   return `${tool}-${name}`;
 }
 
-export async function createNamespace({ plane }: Stage, name: string): Promise<void> {
+export async function createNamespace(
+  { plane }: Pick<Stage, 'plane'>,
+  name: string,
+): Promise<void> {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
 }
 

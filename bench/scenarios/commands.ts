@@ -24,7 +24,7 @@ interface Row extends Case {
 
 const ROWS = CASES.flatMap((one) =>
   (typeof one.input === 'string' ? [SIZES.large] : Object.values(SIZES)).flatMap((size) =>
-    (one.usesVault ? [0, FAR_MS] : [0]).map((delayMs): Row => {
+    delaysOf(one).map((delayMs): Row => {
       const { count, input } = inputOf(one, size);
       const distance = one.usesVault ? `, ${delayMs === 0 ? 'near' : 'far'}` : '';
       const label = `${one.command}, ${input}${distance} (${one.baseline})`;
@@ -47,15 +47,19 @@ export const commands: Scenario = {
     '- **Parsing** is a Node process that only parses the same YAML, with the same library.\n' +
     `- **Requests** is a Node process that reads one secret as often as the command has called Vault, ${POOL_SIZE} at a ` +
     'time. It can’t show that a command sends needless requests. For `uses` it lists the Deployments, and for ' +
-    '`status` it gets the status.\n\n' +
+    '`status` it gets the status.\n' +
+    '- **Copying** is a Node process that reads each VaultSecret’s secret and creates a Secret, 32 at a time. It has ' +
+    'an administrator’s tokens, and writes no status and no Event.\n\n' +
     'The init container uses its namespace’s role, and gets its push as soon as it listens. The template’s secrets are ' +
     'inside an `if`, whose condition reads one more. `convert` gets five ExternalSecrets for each namespace. ' +
     '`status` asks a stand-in for the leader, and the doctor runs with `--pre`. The script of `setup` finds Vault ' +
-    'configured already. `apply` runs the same code, and then Helm and the doctor. This Vault sends no ' +
+    'configured already. `apply` adds groups to that configuration, and leaves out Helm and the doctor. The writer starts on ' +
+    'servers of its own, with five VaultSecrets in each namespace. It creates each namespace’s role, and is killed when all ' +
+    'Secrets exist. This Vault sends no ' +
     '`X-Vault-Index`, so `cleanup` [follows each request with another](../src/cli/cleanup/README.md#duration).',
   figures: ROWS.flatMap(figuresOf),
   withoutFloor: true,
-  runSeconds: 90,
+  runSeconds: 150,
   prepareSeconds: 20,
   async prepare() {
     const plane = await startControlPlane();
@@ -66,6 +70,11 @@ export const commands: Scenario = {
     );
   },
 };
+
+function delaysOf({ usesVault, isSlow }: Case): number[] {
+  if (!usesVault) return [0];
+  return isSlow ? [FAR_MS] : [0, FAR_MS];
+}
 
 function inputOf({ input }: Case, size: Size): { count: number; input: string } {
   if (typeof input === 'string') return { count: 1, input };
