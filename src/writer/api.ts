@@ -1,15 +1,13 @@
 /** Reads and patches single objects as the pod's service account. The client in src/shared/kube is too large for a pod. */
-import type { IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
+import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { type Clock, systemClock } from '../shared/base/clock.ts';
 import { failedConnection } from '../shared/base/connection-problem.ts';
+import { type HttpOptions, requestText } from '../shared/base/http-request.ts';
 import { type Fields, fields, fieldsIn, listOf, text, time } from '../shared/base/json.ts';
-import { readHead } from '../shared/base/read-head.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { Secret } from '../shared/base/secret.ts';
-import { LateError, timeoutAt } from '../shared/base/timeouts.ts';
 import { clientTls } from '../shared/base/trust.ts';
 import type { Environment, ReadFile } from '../shared/base/user-text.ts';
 import { type KubeReason, reasonOfRefusal } from '../shared/wire/api-refusal.ts';
@@ -19,6 +17,8 @@ export const FIELD_MANAGER = 'vault-secrets';
 
 const ONLY_METADATA =
   'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json';
+/** A request overrides the host and the path. In a URL, a `..` would be resolved, and could lead to another namespace. */
+const HTTPS = new URL('https://kubernetes.default.svc');
 const TIMEOUT_MS = 30_000;
 const ACCOUNT_REREAD_MS = 1_000;
 /** The API server's limit for a request, and so more than any Secret. */
@@ -49,19 +49,32 @@ export class UnavailableError extends Error {}
 /** The Secret is no longer as it was when the writer got it. */
 export class ConflictError extends Error {}
 
+/** The connections and the credentials for a request. */
+export interface ApiAccess {
+  options(): Promise<HttpOptions & { readonly headers: object }>;
+  /** The server has refused the credentials. */
+  refused?(): void;
+}
+
 /** The kubelet replaces the token and the CA while the pod runs. All connections share the parsed CA. */
-function followAccount(directory: string, readFile: ReadFile, clock: Clock) {
+function followAccount(environment: Environment, readFile: ReadFile, clock: Clock): ApiAccess {
+  const directory =
+    environment['KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR'] ??
+    '/var/run/secrets/kubernetes.io/serviceaccount';
   let last: { at: number; ca: string; agent: Agent; token: string } | undefined;
-  return () => {
-    const at = clock.now();
-    if (last && at < last.at + ACCOUNT_REREAD_MS) return last;
+  const reread = (at: number) => {
     const ca = readFile(join(directory, 'ca.crt'));
     const agent =
       last?.ca === ca
         ? last.agent
         : new Agent({ keepAlive: true, secureContext: createSecureContext(clientTls({ ca })) });
-    last = { at, ca, agent, token: readFile(join(directory, 'token')).trim() };
-    return last;
+    return { at, ca, agent, token: readFile(join(directory, 'token')).trim() };
+  };
+  return {
+    async options() {
+      if (!last || clock.now() >= last.at + ACCOUNT_REREAD_MS) last = reread(clock.now());
+      return { agent: last.agent, headers: { authorization: `Bearer ${last.token}` } };
+    },
   };
 }
 
@@ -70,42 +83,46 @@ export function connectToApi(
   readFile: ReadFile,
   clock: Clock = systemClock,
 ): Api {
-  const account =
-    environment['KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR'] ??
-    '/var/run/secrets/kubernetes.io/serviceaccount';
-  const host = environment['KUBERNETES_SERVICE_HOST'];
-  const port = environment['KUBERNETES_SERVICE_PORT'];
-  const currentAccount = followAccount(account, readFile, clock);
+  return apiWith(followAccount(environment, readFile, clock), environment, clock);
+}
+
+export function apiWith(access: ApiAccess, environment: Environment, clock: Clock): Api {
+  const { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port } = environment;
   const send: Api = async (path, patch, only) => {
     const force = patch?.type === 'apply-patch+yaml' ? '&force=true' : '';
-    const { agent, token } = currentAccount();
-    const sent = request({
-      agent,
-      host,
-      port,
-      method: patch ? 'PATCH' : 'GET',
-      path: `/api/v1/namespaces/${path}${patch ? `?fieldManager=${FIELD_MANAGER}${force}` : ''}`,
-      headers: {
-        authorization: `Bearer ${token}`,
-        ...(only && { accept: ONLY_METADATA }),
-        ...(patch && { 'content-type': `application/${patch.type}` }),
+    const [method, query] = patch
+      ? ['PATCH', `?fieldManager=${FIELD_MANAGER}${force}`]
+      : ['GET', ''];
+    const usual = await access.options();
+    const headers = {
+      ...usual.headers,
+      ...(only && { accept: ONLY_METADATA }),
+      ...(patch && { 'content-type': `application/${patch.type}` }),
+    };
+    const response = await requestText(clock, {
+      url: HTTPS,
+      options: {
+        ...usual,
+        hostname,
+        port,
+        method,
+        path: `/api/v1/namespaces/${path}${query}`,
+        headers,
       },
-      timeout: TIMEOUT_MS,
+      body: patch && JSON.stringify(patch.body),
+      deadlineAt: clock.now() + TIMEOUT_MS,
+      maxBytes: MAX_ANSWER_BYTES,
     });
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      sent.on('timeout', () => sent.destroy(new LateError(timeoutAt(sent.socket), TIMEOUT_MS)));
-      sent
-        .on('response', resolve)
-        .on('error', reject)
-        .end(patch && JSON.stringify(patch.body));
-    });
-    const object = fieldsIn(await readHead(response, MAX_ANSWER_BYTES));
-    return { status: response.statusCode ?? 0, object, time: time(response.headers.date) };
+    const { status, body } = response;
+    if (status === 401) access.refused?.();
+    return { status, object: fieldsIn(body), time: time(response.headers.date) };
   };
   return (path, patch, only) =>
     send(path, patch, only).catch((error: unknown) => {
       const { detail } = failedConnection(error);
-      throw new UnavailableError(`cannot reach the API server at ${host}, port ${port}: ${detail}`);
+      throw new UnavailableError(
+        `cannot reach the API server at ${hostname}, port ${port}: ${detail}`,
+      );
     });
 }
 

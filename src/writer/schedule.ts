@@ -10,7 +10,7 @@ import type { WriterDeps } from './deps.ts';
 import type { Outcome } from './entry-keeper.ts';
 
 /** Each running refresh takes a connection to Vault and one to the API server. */
-const MAX_RUNNING = 32;
+export const MAX_RUNNING = 32;
 /** A namespace whose requests hang holds only this many of those. */
 export const MAX_RUNNING_IN_LANE = 4;
 /** A start, a new token or `vault-refresh-at` makes all entries due at once, which could exceed a quota in Vault. */

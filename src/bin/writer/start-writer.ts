@@ -5,9 +5,8 @@ import { pause, type Timing } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { readText } from '../../shared/base/keep-fresh.ts';
 import type { Logger } from '../../shared/base/logger.ts';
-import { type Environment, readTextSync } from '../../shared/base/user-text.ts';
-import { findCredentials, serviceAccountDir } from '../../shared/kube/api/credentials.ts';
-import { createKubeClient } from '../../shared/kube/api/kube-client.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { serviceAccountDir } from '../../shared/kube/api/credentials.ts';
 import {
   Readiness,
   type ReadinessCheck,
@@ -18,8 +17,8 @@ import { readCredential } from '../../shared/vault/own-token/sources.ts';
 import { loginKubernetes } from '../../shared/vault/token.ts';
 import { EXPIRY_PATH, encodeExpiry } from '../../shared/wire/expiry.ts';
 import { CLUSTER_WRITER_PORT } from '../../shared/wire/vault-secret.ts';
-import { connectToApi } from '../../writer/api.ts';
 import { ClusterWriter } from '../../writer/cluster/cluster-writer.ts';
+import { connectToCluster } from '../../writer/cluster/connect.ts';
 import { HeldLogin } from '../../writer/cluster/held-login.ts';
 import { objectsApi } from '../../writer/cluster/objects-api.ts';
 import { servedNamespaces } from '../../writer/cluster/served.ts';
@@ -55,9 +54,8 @@ export async function startWriter(
     await trust.ready;
     return loginKubernetes(vault, { mount, role, jwt: await readCredential(jwtFile, readText) });
   });
-  const kube = createKubeClient(findCredentials(variables, clock), clock);
+  const { kube, api } = connectToCluster(variables, clock);
   connections.defer(() => kube.close());
-  const api = connectToApi(variables, readTextSync, clock);
   const listCheck = new ListCheck({ api, clock }, settings.configMap, settings.own);
   const writer = new ClusterWriter({
     ...{ clock, random, log, settings, api, vault, own },

@@ -1,8 +1,7 @@
 /** What a server shows without credentials: whether it answers, its certificate and its clock. */
 import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { get as httpGet, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
-import { get as httpsGet, type RequestOptions } from 'node:https';
+import type { IncomingHttpHeaders } from 'node:http';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import type { PushTarget } from '../../controller/delivery/eligibility.ts';
 import {
@@ -14,8 +13,8 @@ import {
 import type { Clock } from '../../shared/base/clock.ts';
 import { type FailedConnection, failedConnection } from '../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
-import { addressOptions, followNode } from '../../shared/base/other-node.ts';
-import { readHead } from '../../shared/base/read-head.ts';
+import { type HttpOptions, requestText } from '../../shared/base/http-request.ts';
+import { addressOptions } from '../../shared/base/other-node.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { LateError, timeoutAt } from '../../shared/base/timeouts.ts';
 import { clientTls } from '../../shared/base/trust.ts';
@@ -38,7 +37,7 @@ export type HttpProbe =
     };
 
 /** How to connect: what verifies the server, or an agent that knows. */
-type ProbeOptions = Pick<RequestOptions, 'ca' | 'servername' | 'agent'> & {
+type ProbeOptions = Partial<Pick<HttpOptions, 'ca' | 'servername' | 'agent'>> & {
   /** The same CAs, parsed. They determine the certificate's chain. */
   readonly trusted?: readonly X509Certificate[];
   readonly headers?: Readonly<Record<string, string>>;
@@ -56,7 +55,7 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
   const isSecure = url.protocol === 'https:';
   const headers = { accept: 'application/json', ...given.headers };
   const options = clientTls({
-    agent: false,
+    agent: false as const,
     ...addressOptions(),
     ...given,
     headers,
@@ -64,22 +63,19 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
   });
   let certificate: SeenCertificate | undefined;
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const get = isSecure ? httpsGet : httpGet;
-      const request = get(url, options, (answer) => {
-        if (isSecure) certificate = seenCertificate(answer.socket as TLSSocket, given.trusted);
-        resolve(answer);
-      });
-      const leaveNode = followNode(request);
-      request.once('response', leaveNode).on('error', leaveNode).on('error', reject);
-      const giveUp = () =>
-        request.destroy(new LateError(timeoutAt(request.socket), HTTP_DEADLINE_MS));
-      request.once('close', clock.callAt(clock.now() + HTTP_DEADLINE_MS, giveUp));
+    const response = await requestText(clock, {
+      url,
+      options,
+      deadlineAt: clock.now() + HTTP_DEADLINE_MS,
+      maxBytes: MAX_BODY_BYTES,
+      cuts: true,
+      leavesNode: () => true,
+      onResponse({ socket }) {
+        if (isSecure) certificate = seenCertificate(socket as TLSSocket, given.trusted);
+      },
     });
-    const body = await readHead(response, MAX_BODY_BYTES);
     const skewMs = skewOf(response.headers.date, (askedAt + clock.wallClock()) / 2);
-    const { statusCode: status = 0 } = response;
-    return { kind: 'answered', status, headers: response.headers, body, certificate, skewMs };
+    return { kind: 'answered', ...response, certificate, skewMs };
   } catch (error) {
     return { kind: 'failed', ...failedConnection(error) };
   }

@@ -1,8 +1,6 @@
-import http, { type IncomingMessage } from 'node:http';
 import type { Clock } from './clock.ts';
 import { failedConnection } from './connection-problem.ts';
-import { readHead } from './read-head.ts';
-import { LateError, timeoutAt } from './timeouts.ts';
+import { requestText } from './http-request.ts';
 
 const DEADLINE_MS = 5_000;
 
@@ -19,17 +17,13 @@ export async function getText(
   url: string,
   { clock, signal, mostBytes }: GetTextOptions & { mostBytes: number },
 ): Promise<{ readonly status: number; readonly text: string }> {
-  const request = http.get(url, { signal, agent: false });
-  const late = () => request.destroy(new LateError(timeoutAt(request.socket), DEADLINE_MS));
-  const cancel = clock.callAt(clock.now() + DEADLINE_MS, late);
+  const deadlineAt = clock.now() + DEADLINE_MS;
+  const call = { deadlineAt, signal, maxBytes: mostBytes, cuts: true } as const;
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request.on('response', resolve).on('error', reject);
-    });
-    return { status: response.statusCode ?? 0, text: await readHead(response, mostBytes) };
+    const options = { agent: false } as const;
+    const { status, body } = await requestText(clock, { ...call, url: new URL(url), options });
+    return { status, text: body };
   } catch (cause) {
     throw new Error(failedConnection(cause).detail, { cause });
-  } finally {
-    cancel();
   }
 }

@@ -1,6 +1,6 @@
 import { waitAtMost } from '../../../shared/base/background.ts';
-import { MAX_IDLE_CONNECTIONS } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { MAX_IDLE_CONNECTIONS } from '../../../shared/kube/api/kube-pool.ts';
 import type { MayStop } from '../act/may-stop.ts';
 import type { RolloutLimits } from '../decide/situation.ts';
 import type { TermDeps } from '../deps.ts';

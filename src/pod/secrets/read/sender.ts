@@ -1,8 +1,8 @@
 import { formatDuration } from '../../../shared/base/duration.ts';
+import { OversizeError } from '../../../shared/base/http-request.ts';
 import { type Fields, isObject } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { Secret } from '../../../shared/base/secret.ts';
-import { OversizeError } from '../../../shared/vault/client/http-round-trip.ts';
 import { type CallOptions, parseFields } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../../shared/wire/termination.ts';

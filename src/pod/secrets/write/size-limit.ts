@@ -2,7 +2,7 @@
  * The limit for the total size of a pod's secrets, which follows from the container's memory limit. The test
  * test/integration/long/sizing/large-secrets.test.ts shows that secrets up to this limit fit.
  */
-import { OversizeError } from '../../../shared/vault/client/http-round-trip.ts';
+import { OversizeError } from '../../../shared/base/http-request.ts';
 import { diagnose } from '../../../shared/wire/diagnosis.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import type { PodSecretsDeps } from '../../context/pod-secrets.ts';

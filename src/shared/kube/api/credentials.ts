@@ -47,9 +47,7 @@ export function currentNamespace(environment: NodeJS.ProcessEnv): string {
  * @throws Error if there are none
  */
 export function findCredentials(environment: NodeJS.ProcessEnv, clock: Clock): KubeCredentials {
-  if (usesServiceAccount(environment)) {
-    return cached(clock, () => readServiceAccount(environment));
-  }
+  if (usesServiceAccount(environment)) return serviceAccountCredentials(environment, clock);
   if (!environment['KUBECONFIG'] && !environment['HOME'] && !hasKubeconfig(environment)) {
     throw new Error(
       'cannot find the API server: none of KUBERNETES_SERVICE_HOST (in a pod), KUBECONFIG and HOME is set',
@@ -61,6 +59,13 @@ export function findCredentials(environment: NodeJS.ProcessEnv, clock: Clock): K
     () => readKubeconfig(environment, plugins),
     () => plugins.forget(),
   );
+}
+
+export function serviceAccountCredentials(
+  environment: NodeJS.ProcessEnv,
+  clock: Clock,
+): KubeCredentials {
+  return cached(clock, () => readServiceAccount(environment));
 }
 
 /** The kubelet replaces the account's `token` and `ca.crt` when they rotate. */

@@ -1,18 +1,12 @@
-import { addAbortListener } from 'node:events';
-import http, { type ClientRequest, type IncomingMessage } from 'node:http';
-import https from 'node:https';
-import type { Socket } from 'node:net';
+import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../base/clock.ts';
-import { closeIdle } from '../../base/connection-limit.ts';
 import { failedConnection } from '../../base/connection-problem.ts';
+import { type OpenCall, sendRequest } from '../../base/http-request.ts';
 import { fieldsIn, isObject } from '../../base/json.ts';
-import { addressOptions, followNode } from '../../base/other-node.ts';
 import type { Patience } from '../../base/patience.ts';
-import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
 import { readHead } from '../../base/read-head.ts';
 import { readInSlices } from '../../base/time-slices.ts';
-import { isTimeout, LateError, timeoutAt, timeoutRemedy } from '../../base/timeouts.ts';
-import { clientTls } from '../../base/trust.ts';
+import { isTimeout, timeoutRemedy } from '../../base/timeouts.ts';
 import type { KubeCredentials } from './credentials.ts';
 import { byteCollector, MalformedJsonError, parseJson } from './json-stream.ts';
 import {
@@ -22,6 +16,7 @@ import {
   RetryableKubeError,
   refusalError,
 } from './kube-error.ts';
+import { KubePool } from './kube-pool.ts';
 import type { KubeAccess } from './kubeconfig.ts';
 import { BUSY_MS, OpenRequests } from './open-requests.ts';
 
@@ -73,24 +68,17 @@ const CONNECT_DEADLINE_MS = 10_000;
  */
 const PROBE_AFTER_IDLE_MS = 15_000;
 /**
- * Less than the 90 s after which kube-apiserver closes idle connections, so that it never closes
- * one that is about to be used.
- */
-const IDLE_SOCKET_MS = 60_000;
-export const MAX_IDLE_CONNECTIONS = 10;
-const POOL = {
-  keepAlive: true,
-  timeout: IDLE_SOCKET_MS,
-  maxFreeSockets: MAX_IDLE_CONNECTIONS,
-};
-/**
  * Refusals that every API server would give. Any other may come from one bad server: even 401 and 403, if it has just
  * started, or lacks a signing key of the others.
  */
 const ABOUT_THE_REQUEST: readonly number[] = [400, 404, 409, 410, 422];
 
-export function createKubeClient(credentials: KubeCredentials, clock: Clock): KubeClient {
-  const connections = new Connections(credentials, clock);
+export function createKubeClient(
+  credentials: KubeCredentials,
+  clock: Clock,
+  pool: KubePool = new KubePool(),
+): KubeClient {
+  const connections = new Connections(credentials, clock, pool);
   return {
     stream: (request) => connections.stream(request),
     async json<T>({ deadlineMs = JSON_DEADLINE_MS, ...request }: KubeRequest) {
@@ -105,7 +93,7 @@ export function createKubeClient(credentials: KubeCredentials, clock: Clock): Ku
         throw kubeError(request, error);
       }
     },
-    close: () => connections.close(),
+    close: () => pool.close(),
   };
 }
 
@@ -129,28 +117,22 @@ export function patientKubeClient(client: KubeClient, patiently: Patience): Kube
   };
 }
 
-interface Sent {
-  readonly outgoing: ClientRequest;
-  /** Resolves when the response headers have arrived. */
-  readonly reply: Promise<Reply>;
+interface Sent extends OpenCall {
+  /** Resolves when the response headers have arrived. A later failure is thrown to the reader of the body. */
+  readonly reply: Promise<IncomingMessage>;
 }
 
-interface Reply {
-  readonly answer: IncomingMessage;
-  /** Leads later requests to another API server, if the address has several. */
-  readonly leaveNode: () => void;
-}
-
-/** HTTP/1.1 over a pool of keep-alive connections. Changed TLS settings open new connections. */
+/** The requests that are open on a pool. */
 class Connections {
   readonly #credentials: KubeCredentials;
   readonly #clock: Clock;
-  readonly #agents = new Map<string, http.Agent>();
+  readonly #pool: KubePool;
   readonly #open: OpenRequests;
 
-  constructor(credentials: KubeCredentials, clock: Clock) {
+  constructor(credentials: KubeCredentials, clock: Clock, pool: KubePool) {
     this.#credentials = credentials;
     this.#clock = clock;
+    this.#pool = pool;
     this.#open = new OpenRequests(clock);
   }
 
@@ -161,27 +143,21 @@ class Connections {
       const detail = `no credentials: ${failedConnection(cause).detail}`;
       throw new FinalKubeError('unauthorized', request.name, detail, { cause });
     });
-    const { deadlineMs } = request;
-    const isWatch = deadlineMs === undefined;
+    const isWatch = request.deadlineMs === undefined;
     const clock = this.#clock;
     const sentAt = clock.now();
-    const end = new AbortController();
-    const signal = request.signal ? AbortSignal.any([request.signal, end.signal]) : end.signal;
-    let outgoing: ClientRequest | undefined;
-    const late = () => end.abort(new LateError(timeoutAt(outgoing?.socket), Number(deadlineMs)));
-    const cancelDeadline = isWatch ? undefined : clock.callAt(sentAt + deadlineMs, late);
+    let sent: Sent | undefined;
     // Not `using`: on macOS, the demo runs this file on a Node that lacks it.
-    const open = this.#open.add(request.name, (reason) => end.abort(reason));
+    const open = this.#open.add(request.name, (reason) => sent?.fail(reason));
     const heard = () => open.heard(isWatch ? 0 : BUSY_MS);
     let leaveIfUnread: (() => void) | undefined;
     try {
-      const sent = this.#send(request, access, signal);
-      outgoing = sent.outgoing;
-      const { answer, leaveNode } = await sent.reply;
+      sent = this.#send(request, access);
+      const answer = await sent.reply;
       if (answer.statusCode === 401) this.#credentials.refused();
       if (Number(answer.statusCode) >= 300) throw await refusal(request, access, answer);
       heard();
-      leaveIfUnread = leaveNode;
+      leaveIfUnread = sent.leaveNode;
       request.onAccepted?.(answer.headers.date);
       for await (const chunk of readInSlices<Buffer>(clock, answer)) {
         heard();
@@ -190,80 +166,61 @@ class Connections {
       leaveIfUnread = undefined;
     } catch (error) {
       request.signal?.throwIfAborted();
-      const failure = kubeError(request, signal.aborted ? signal.reason : error);
+      const failure = kubeError(request, error);
       if (failure.kind === 'unreachable' && !isWatch) this.#open.suspectSilentSince(sentAt);
       throw failure;
     } finally {
       // The answer broke off, or its reader has given up, as on a watch that is silent or has sent an error.
       leaveIfUnread?.();
-      cancelDeadline?.();
       open[Symbol.dispose]();
     }
   }
 
-  close(): void {
-    for (const agent of this.#agents.values()) agent.destroy();
-  }
-
-  /** Does not follow redirects. */
-  #send(request: KubeRequest, access: KubeAccess, signal: AbortSignal): Sent {
-    const { method = 'GET', path, query = {}, body, connectMs = CONNECT_DEADLINE_MS } = request;
-    const { server, proxy, tls } = access;
-    const url = new URL(server.href.replace(/\/$/, '') + path);
+  #send(request: KubeRequest, access: KubeAccess): Sent {
+    const { method = 'GET', path, query = {}, deadlineMs, signal } = request;
+    const url = new URL(access.server.href.replace(/\/$/, '') + path);
     url.search = new URLSearchParams(query).toString();
-    const payload = body && Buffer.from(JSON.stringify(body.value));
-    const headers = headersOf(request, access, payload);
-    const protocol = url.protocol === 'https:' ? https : http;
-    const route = `${url.protocol} ${proxy?.url.reveal()}`;
-    const agent =
-      this.#agents.get(route) ??
-      new protocol.Agent({ ...POOL, ...addressOptions(), ...throughProxy(proxy) });
-    this.#agents.set(route, agent);
-    const timeout = proxy && PROXY_DEADLINE_MS;
-    const options = clientTls({ method, headers, signal, agent, timeout, ...tls });
-    // If one connection failed, the idle ones may be dead too, and a request on them would hang.
-    const dropIdle = () => this.#agents.forEach(closeIdle);
-    const outgoing = protocol.request(url, options);
-    const reply = new Promise<Reply>((resolve, reject) => {
-      const leaveNode = followNode(outgoing, agent);
-      outgoing.on('response', (answer) => {
-        const { statusCode: code = 0 } = answer;
-        if (code >= 300 && !ABOUT_THE_REQUEST.includes(code)) leaveNode();
-        resolve({ answer: answer.once('error', dropIdle), leaveNode });
-      });
-      outgoing.on('error', leaveNode).on('error', dropIdle).on('error', reject);
-      outgoing.once('socket', (socket) => watchOver(outgoing, socket, this.#clock, connectMs));
-      // Node reports an abort only after a proxy has answered.
-      const waiting = addAbortListener(signal, () => reject(signal.reason));
-      outgoing.once('close', () => waiting[Symbol.dispose]());
-      outgoing.end(payload);
+    const body = request.body && Buffer.from(JSON.stringify(request.body.value));
+    const usual = this.#pool.optionsFor(access);
+    const options = {
+      ...usual,
+      method,
+      headers: { ...headersOf(request, body), ...usual.headers },
+    };
+    const deadlineAt = deadlineMs === undefined ? undefined : this.#clock.now() + deadlineMs;
+    const connectMs = request.connectMs ?? CONNECT_DEADLINE_MS;
+    const call = { url, options, body, deadlineAt, connectMs, signal };
+    const { promise: reply, resolve, reject } = Promise.withResolvers<IncomingMessage>();
+    let answer: IncomingMessage | undefined;
+    const onResponse = (response: IncomingMessage) => {
+      const { statusCode: code = 0 } = response;
+      if (code >= 300 && !ABOUT_THE_REQUEST.includes(code)) sent.leaveNode();
+      answer = response;
+      resolve(response);
+    };
+    const sent = sendRequest(this.#clock, call, onResponse, (error) => {
+      // If one connection failed, the idle ones may be dead too, and a request on them would hang.
+      this.#pool.closeIdle();
+      answer?.destroy(error as Error);
+      reject(error);
     });
-    return { outgoing, reply };
+    // A caller aborts a watch whose server stays silent.
+    reply.catch(sent.leaveNode);
+    sent.request.once('socket', (socket) => {
+      if (socket.connecting) socket.setKeepAlive(true, PROBE_AFTER_IDLE_MS);
+    });
+    return { ...sent, reply };
   }
 }
 
-function headersOf({ accept, body }: KubeRequest, access: KubeAccess, payload: Buffer | undefined) {
+function headersOf({ accept, body }: KubeRequest, payload: Buffer | undefined) {
   return {
     accept: accept ?? 'application/json',
-    'user-agent': 'kubernetes-vault',
-    ...access.headers,
-    ...(access.token && { authorization: `Bearer ${access.token.reveal()}` }),
     ...(body && { 'content-type': body.contentType }),
     // For DELETE, Node sends no content-length by itself, and the server would read the body as
     // the next request.
     ...(payload && { 'content-length': String(payload.length) }),
   };
-}
-
-/** Limits the time to connect, and turns on TCP keepalive. */
-function watchOver(outgoing: ClientRequest, socket: Socket, clock: Clock, connectMs: number): void {
-  if (!socket.connecting) return;
-  socket.setKeepAlive(true, PROBE_AFTER_IDLE_MS);
-  const cancel = clock.callAt(clock.now() + connectMs, () => {
-    outgoing.destroy(new LateError(timeoutAt(socket), connectMs));
-  });
-  socket.once('encrypted' in socket ? 'secureConnect' : 'connect', cancel);
-  socket.once('close', cancel);
 }
 
 async function refusal(

@@ -1,13 +1,10 @@
-import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import { isIP } from 'node:net';
+import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../base/clock.ts';
 import type { InTurn } from '../../base/concurrency-limit.ts';
 import { connectionRemedy, failedConnection } from '../../base/connection-problem.ts';
 import { codeOf } from '../../base/errors.ts';
-import { followNode } from '../../base/other-node.ts';
+import { OversizeError, requestText, type TextResponse } from '../../base/http-request.ts';
 import { sanitize } from '../../base/sanitize.ts';
-import { LateError, timeoutAt } from '../../base/timeouts.ts';
 import type { VaultAgents } from './http-agents.ts';
 import type { VaultReason } from './vault-reason.ts';
 
@@ -73,106 +70,27 @@ export class HttpFailure extends Error {
  * @throws HttpFailure when there is none, or the signal's reason
  */
 export function roundTrip(clock: Clock, agents: VaultAgents, call: HttpCall): Promise<HttpAnswer> {
-  const { promise, resolve, reject } = Promise.withResolvers<HttpAnswer>();
-  const { url, signal, deadlineAt, method, headers, maxAnswerMiB = MAX_ANSWER_MIB } = call;
-  const { origin, protocol } = url;
+  const { url, signal, method, headers, maxAnswerMiB = MAX_ANSWER_MIB } = call;
   const through = agents.through(url);
-  const address = through === undefined ? origin : `${origin} through ${through}`;
-  const send = protocol === 'https:' ? httpsRequest : httpRequest;
-  const options = agents.requestOptions(url);
-  const request = send(url, { method, headers, ...options });
-  const leaveNode = followNode(request, options.agent);
-  let hasEnded = false;
-  const end = (error: unknown) => {
-    hasEnded = true;
-    reject(error);
-    request.destroy();
+  const origin = through === undefined ? url.origin : `${url.origin} through ${through}`;
+  const answerOf = ({ status, headers: got, body }: TextResponse): HttpAnswer => {
+    const { location, date, 'retry-after': retryAfter } = got;
+    const index = got['x-vault-index']?.toString();
+    return { origin, status, location, index, date, retryAfter, body };
   };
-  const fail = (error: Error) => {
-    // Ending a request causes an error of its own, which says nothing about the node.
-    if (hasEnded) return;
-    leaveNode();
-    end(new HttpFailure(error, address, connected()));
-  };
-  const late = (ms: number) => fail(new LateError(timeoutAt(request.socket), ms));
-  const connected = connection(request, clock, call, late);
-  const answered = (answer: HttpAnswer) => {
-    if (call.leavesNode?.(answer)) leaveNode();
-    resolve(answer);
-  };
-
-  request.once('response', (response) => {
-    read(response, address, maxAnswerMiB, answered, fail);
-    if (call.inLargeTurn) holdIfLarge(response, call.inLargeTurn);
+  let maybeSent = false;
+  return requestText(clock, {
+    ...call,
+    options: { method, headers, ...agents.requestOptions(url) },
+    maxBytes: maxAnswerMiB * 2 ** 20,
+    leavesNode: (response) => call.leavesNode?.(answerOf(response)),
+    onResponse: (response) => call.inLargeTurn && holdIfLarge(response, call.inLargeTurn),
+    onConnected() {
+      maybeSent = true;
+    },
+  }).then(answerOf, (error: Error) => {
+    throw error === signal?.reason ? error : new HttpFailure(error, origin, maybeSent);
   });
-  request.on('error', fail);
-  const withinMs = deadlineAt - clock.now();
-  const stopTimer = clock.callAt(deadlineAt, () => late(withinMs));
-  const abort = () => end(signal?.reason);
-  signal?.addEventListener('abort', abort, { once: true });
-  if (signal?.aborted) abort();
-  else request.end(call.body);
-  return promise.finally(() => {
-    stopTimer();
-    signal?.removeEventListener('abort', abort);
-  });
-}
-
-/** Whether the request has got a connection: a reused one, or a new one after its TLS handshake. */
-function connection(
-  request: ClientRequest,
-  clock: Clock,
-  { url, connectMs }: HttpCall,
-  late: (ms: number) => void,
-): () => boolean {
-  let made = false;
-  request.once('socket', (socket) => {
-    // A connection through a proxy is handed over after its handshake.
-    made = socket.bytesRead > 0 || ('authorized' in socket && socket.authorized === true);
-    // A socket outlives its requests: one that is connected would only collect listeners.
-    if (made) return;
-    const ready = url.protocol === 'https:' ? 'secureConnect' : 'connect';
-    socket.once(ready, () => {
-      made = true;
-    });
-    if (connectMs === undefined || !socket.connecting) return;
-    const limit = () => {
-      if (socket.destroyed) return;
-      const cancel = clock.callAt(clock.now() + connectMs, () => late(connectMs));
-      socket.once(ready, cancel).once('close', cancel);
-    };
-    if (isIP(url.hostname) !== 0 || url.hostname.startsWith('[')) limit();
-    else socket.once('lookup', limit);
-  });
-  return () => made;
-}
-
-/** The `cause` of a failure whose answer was too large. */
-export class OversizeError extends Error {}
-
-function read(
-  response: IncomingMessage,
-  origin: string,
-  maxMiB: number,
-  done: (answer: HttpAnswer) => void,
-  fail: (error: Error) => void,
-): void {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  response.on('data', (chunk: Buffer) => {
-    size += chunk.length;
-    if (size > maxMiB * 2 ** 20) fail(new OversizeError(`the answer is larger than ${maxMiB} MiB`));
-    else chunks.push(chunk);
-  });
-  // Node's own listener returns the connection to the pool.
-  response.prependListener('end', () => {
-    const { statusCode: status = 0, headers } = response;
-    const body = Buffer.concat(chunks).toString('utf8');
-    const index = headers['x-vault-index']?.toString();
-    const { location, date, 'retry-after': retryAfter } = headers;
-    done({ origin, status, location, index, date, retryAfter, body });
-  });
-  response.on('error', fail);
 }
 
 function holdIfLarge(response: IncomingMessage, inTurn: InTurn): void {
