@@ -21,7 +21,7 @@ import { digestOf, type Entry } from './list.ts';
 import { requireIntact, requireKeyPair, requireLasting } from './never-written.ts';
 import type { Expiry } from './note.ts';
 import { flawOfType } from './secret-types.ts';
-import { isSpelledOut, pathsIn, type Source } from './sources.ts';
+import { isNamedIn, isSpelledOut, type Source } from './sources.ts';
 import { styleOf } from './value-style.ts';
 
 /** Twice what a Secret can hold, in base64. The API server refuses what is in between, but far more must not fill the memory. */
@@ -110,13 +110,11 @@ export async function readEntry(
   const ofType = flawOfType(entry, secretData);
   if (ofType) flaws.push(ofType);
 
-  const isNamed = (path: string) =>
-    pathsIn(sources).includes(path) || sources.some(({ text }) => text.includes(path));
   const note = {
     entry: digestOf(entry),
     keyCount: data.size,
     kv1: [...deps.kvVersions.keys()]
-      .filter((path) => deps.kvVersions.get(path) === 1 && isNamed(path))
+      .filter((path) => deps.kvVersions.get(path) === 1 && isNamedIn(sources, path))
       .sort(),
     // A key that mixes a certificate with a KV secret has to follow that secret, so no other process can keep it.
     issued: isMixed ? [] : [...issued].sort(),

@@ -50,11 +50,21 @@ export function pathsIn(sources: readonly Source[]): string[] {
 }
 
 /** Whether a request shows nothing but the source's own text, even if it is made only under a condition. */
-export function isSpelledOut(request: SecretRequest, { text, file: { source } }: Source): boolean {
-  if (source.kind !== 'template') return true;
-  const [path, folder] = [typedPath(request), `${source.template.folder}/`];
-  const typed = path.startsWith(folder) ? path.slice(folder.length) : path;
-  return [typed, ...Object.values(request.args ?? {})].every((part) => text.includes(part));
+export function isSpelledOut(request: SecretRequest, source: Source): boolean {
+  if (source.file.source.kind !== 'template') return true;
+  const args = Object.values(request.args ?? {});
+  return mentions(source, typedPath(request)) && args.every((arg) => source.text.includes(arg));
+}
+
+/** Whether a path may be shown, because one of the sources has it in its text. */
+export function isNamedIn(sources: readonly Source[], path: string): boolean {
+  return pathsIn(sources).includes(path) || sources.some((source) => mentions(source, path));
+}
+
+/** A template can have the path in full, or relative to its folder. */
+function mentions({ text, file: { source } }: Source, path: string): boolean {
+  const folder = source.kind === 'template' ? `${source.template.folder}/` : '';
+  return text.includes(path.startsWith(folder) ? path.slice(folder.length) : path);
 }
 
 /** @param text the right side of a line of vault-secrets, or a template of any length */

@@ -54,6 +54,7 @@ export class WriterWorld implements Disposable {
   readonly clock = virtualClock();
   readonly vault = new ModelVault(this.clock, { token: 10 * 86_400 });
   readonly api = new ModelApi();
+  kvFolder = 'secret/apps';
   /** The version of the KV engine at `old/`, which has one secret. */
   oldKvVersion = 1;
   certificatesIssued = 0;
@@ -206,7 +207,7 @@ export class WriterPod {
       environment: {
         KEEP_RENEWING: 'true',
         SECRETS_REFRESH: '1m',
-        VAULT_KV_FOLDER: 'secret/apps',
+        VAULT_KV_FOLDER: world.kvFolder,
         POD_NAMESPACE: 'shop',
         ANNOTATIONS_PATH: volume,
         TEMPLATES_PATH: volume,

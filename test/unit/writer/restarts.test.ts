@@ -125,18 +125,24 @@ test('a new writer reports that a certificate from the last one has expired', as
   assert.deepEqual(await pod.problems(), ['expired shop/tls', 'vault-unavailable shop/tls']);
 });
 
-test('a template keeps its value after its KV engine is upgraded, also after a restart', async () => {
-  using world = new WriterWorld();
-  const env = '{{ with secret "old/env" }}{{ range .Data }}{{ . }}{{ end }}{{ end }}';
-  const pod = await world.start({ env: { keys: { env } } });
-  world.oldKvVersion = 2;
-  pod.restart();
-  await world.advanceSeconds(60);
-  assert.deepEqual(
-    [world.valuesOf('env'), await pod.problems()],
-    [{ env: '1' }, ['engine-changed shop/env']],
-  );
-});
+for (const [kind, env] of Object.entries({
+  'a full path': '{{ with secret "old/env" }}{{ range .Data }}{{ . }}{{ end }}{{ end }}',
+  'a relative path under a condition':
+    '{{ if env "POD_NAMESPACE" }}{{ range (secret "./other").Data }}{{ . }}{{ end }}{{ end }}',
+})) {
+  test(`a template with ${kind} keeps its value after its KV engine is upgraded, also after a restart`, async () => {
+    using world = new WriterWorld();
+    world.kvFolder = 'old/apps';
+    const pod = await world.start({ env: { keys: { env } } });
+    world.oldKvVersion = 2;
+    pod.restart();
+    await world.advanceSeconds(60);
+    assert.deepEqual(
+      [world.valuesOf('env'), await pod.problems()],
+      [{ env: '1' }, ['engine-changed shop/env']],
+    );
+  });
+}
 
 const BEFORE = { db: { from: ['secret/a'] } };
 const AFTER = { db: { from: ['secret/b'] }, typo: { from: ['secret/typo'] } };
