@@ -45,7 +45,7 @@ export function loginAppRole(
 export async function readRoleId(
   client: VaultClient,
   path: string,
-  token: Secret,
+  token?: Secret,
   options?: CallOptions,
 ): Promise<Secret> {
   // The role can be new, and so can the token's entity.

@@ -4,7 +4,7 @@ import { Secret } from '../../shared/base/secret.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { isEngineError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { readRoleSetting } from '../../shared/vault/role-settings.ts';
-import { loginAppRole } from '../../shared/vault/token.ts';
+import { loginAppRole, readRoleId } from '../../shared/vault/token.ts';
 import { type RoleName, secretIdPath } from '../../shared/wire/role-name.ts';
 import { CLUSTER_WRITER } from '../../shared/wire/vault-secret.ts';
 import type { HeldLogin, Login } from './held-login.ts';
@@ -55,12 +55,7 @@ export async function logInAs(
   // The audit log shows the metadata with each request, which tells a group's namespaces apart.
   const metadata = JSON.stringify({ kv_namespace: namespace, kv_client: CLUSTER_WRITER });
   const [roleId, secretId] = await Promise.all([
-    ask(writer, {
-      name: `read the role_id of role ${role}`,
-      method: 'GET',
-      path: `auth/${mount}/role/${role}/role-id`,
-      upToDate: true,
-    }).then((answer) => new Secret(answer.object('data').text('role_id'))),
+    readRoleId(writer, `auth/${mount}/role/${role}/role-id`),
     despiteConflicts(() =>
       ask(writer, {
         name: `create a secret_id for role ${role}`,
