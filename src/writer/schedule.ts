@@ -43,12 +43,20 @@ export class Schedule {
   readonly #signal: AbortSignal;
   readonly #lanes = new Map<string, Lane>();
   readonly #inTurn = concurrencyLimit(MAX_RUNNING);
-  readonly #refreshes = new TokenBucket(REFRESHES_PER_SECOND, BURST);
+  readonly #perSecond: number;
+  readonly #refreshes: TokenBucket;
   readonly #retries = retryBudget(RETRIES_PER_SECOND);
   #tokenCheckAt = -Infinity;
 
   /** @param signal once it aborts, no further refresh starts */
-  constructor(deps: ScheduleDeps, entryCount: () => number, signal: AbortSignal) {
+  constructor(
+    deps: ScheduleDeps,
+    entryCount: () => number,
+    signal: AbortSignal,
+    perSecond: number = REFRESHES_PER_SECOND,
+  ) {
+    this.#perSecond = perSecond;
+    this.#refreshes = new TokenBucket(perSecond, BURST);
     this.#deps = deps;
     this.#entryCount = entryCount;
     this.#signal = signal;
@@ -107,7 +115,7 @@ export class Schedule {
     const waitMs = this.#refreshes.allowsAt(now) - now;
     // All entries must fit into half an interval, or the limit would delay regular refreshes.
     const neededPerSecond = (2_000 * this.#entryCount()) / settings.refreshMs;
-    this.#refreshes.take(now, Math.min(1, REFRESHES_PER_SECOND / neededPerSecond));
+    this.#refreshes.take(now, Math.min(1, this.#perSecond / neededPerSecond));
     if (waitMs > 0) await pause(clock, waitMs, signal);
     signal.throwIfAborted();
     return await work();

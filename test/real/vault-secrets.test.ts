@@ -98,19 +98,13 @@ function sendersOf(path: string, operation = 'read'): string[] {
   return [...new Set(senders)].sort();
 }
 
-test("an object gets its Secret, a status and an Event, and Vault's audit log names the team", async () => {
+test("an object gets its Secret and a status, and Vault's audit log names the team", async () => {
   for (const id of ['shop/settings', 'pr-1/settings']) await create(id, { from: './settings' });
   for (const id of ['shop/settings', 'pr-1/settings']) await becomes(id, 'Synced');
   assert.equal(await valueIn('shop/settings'), 'value-of-apps/shop');
   assert.equal((await secret('shop/settings'))?.metadata.ownerReferences, undefined);
   assert.deepEqual(sendersOf('secret/data/apps/shop/settings'), ['shop shop']);
   assert.deepEqual(sendersOf('secret/data/previews/web/settings'), ['group_previews pr-1']);
-  const { items } = await until('there is an Event', async () => {
-    const events = await plane.request<KubeObject>('GET', '/api/v1/namespaces/shop/events');
-    return events.items.length > 0 && events;
-  });
-  const involvedObject = { apiVersion, kind, name: 'settings' };
-  assert.partialDeepStrictEqual(items, [{ reason: 'VaultSecretCurrent', involvedObject }]);
 });
 
 test('a refresh on request brings the new value, and the leader hears of the change', async () => {
@@ -132,6 +126,12 @@ test("Vault denies a template that computes another team's path, and an unlisted
   for (const namespace of ['unlisted', 'kube-system', 'kubernetes-vault'])
     await create(`${namespace}/settings`, { from: './settings' });
   await becomes('shop/theirs', 'Denied');
+  const { items } = await until('there is an Event', async () => {
+    const events = await plane.request<KubeObject>('GET', '/api/v1/namespaces/shop/events');
+    return events.items.length > 0 && events;
+  });
+  const involvedObject = { apiVersion, kind, name: 'theirs' };
+  assert.partialDeepStrictEqual(items, [{ reason: 'VaultSecretStale', involvedObject }]);
   assert.deepEqual(sendersOf('secret/data/apps/billing/settings'), [
     'billing billing',
     'shop shop',

@@ -28,6 +28,8 @@ export interface ClusterWriterDeps extends ClusterDeps, Pick<KeeperDeps, 'isRepl
 
 /** Well within the pod's grace period. A token that isn't revoked by then expires within a day. */
 const STOP_MS = 5_000;
+/** Pods wait for a new object's Secret. A restart has no such objects, and keeps the slower pace of the regular refreshes. */
+const URGENT_PER_SECOND = 200;
 
 interface Namespace {
   readonly tenant: Tenant;
@@ -48,7 +50,7 @@ export class ClusterWriter implements AsyncDisposable {
     const { signal } = this.#stop;
     const schedules = {
       routine: new Schedule(deps, () => this.#objectCount, signal),
-      urgent: new Schedule(deps, () => 0, signal),
+      urgent: new Schedule(deps, () => 0, signal, URGENT_PER_SECOND),
     };
     this.#deps = { ...deps, schedules, signal, writer: asWriter(deps.vault, deps.own) };
     this.#clusterSecrets = Object.entries(deps.secrets).map(

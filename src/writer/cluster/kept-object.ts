@@ -183,7 +183,8 @@ export class KeptObject {
     if (await objects.writeStatus(object, status, condition).catch(logFailure('status')))
       return false;
     this.#object = { ...this.#object, status };
-    if (last?.message !== ready.message)
+    // An object that works at once needs no Event, which would be a third of its writes to etcd.
+    if (last ? last.message !== ready.message : ready.status !== 'True')
       await objects.writeEvent(object, ready).catch(logFailure('Event'));
     return true;
   }

@@ -30,7 +30,7 @@ test("a new object gets its Secret at once, with the namespace's own role, which
   using world = await served();
   assert.deepEqual(world.dataOf('shop/settings'), { password: 'first-value' });
   assert.equal(world.stateOf('shop/settings'), 'True Synced');
-  assert.deepEqual(world.events, ['shop/settings Synced']);
+  assert.deepEqual(world.events, []);
   assert.deepEqual(
     world.audit.filter((line) => line.includes('secret/data')),
     ['shop secret/data/apps/shop/settings'],
@@ -47,7 +47,7 @@ test('a change in Vault arrives, and neither a refresh nor a restart writes the 
   await world.startWriter();
   await world.advanceSeconds(600);
   assert.deepEqual(world.api.secrets.get('shop/settings'), before);
-  assert.deepEqual([world.statusWrites, world.events.length], [1, 1]);
+  assert.deepEqual([world.statusWrites, world.events.length], [1, 0]);
 });
 
 test('the annotation refresh-at refreshes at once, and the status repeats it only after a success', async () => {
@@ -83,7 +83,7 @@ test('in an outage the Secret stays, and is restored if it is deleted. Only a la
   await world.advanceSeconds(60);
   assert.deepEqual(
     world.events.map((one) => one.split(' ')[1]),
-    ['Synced', 'VaultUnavailable', 'Synced'],
+    ['VaultUnavailable', 'Synced'],
   );
 });
 
@@ -135,10 +135,7 @@ test('a first grant, a revoked token and half a day of running need no restart, 
   await world.advanceSeconds(13 * 3_600);
   assert.equal(world.vault.tokens.size, tokens);
   assert.ok(world.audit.includes('shop auth/token/renew-self'));
-  assert.deepEqual(
-    world.events.filter((one) => one.startsWith('shop/settings')),
-    ['shop/settings Synced'],
-  );
+  assert.deepEqual(world.events, ['shop/mail Denied', 'shop/mail Synced']);
 });
 
 test('a policy that is taken from the role stops applying, although the token still has it', async () => {
@@ -235,7 +232,7 @@ test("a conflict in Vault's storage doesn't delay a new namespace, or give it a 
   world.vault.kv.set('apps/billing/settings', { password: 'first-value' });
   world.apply('billing/settings', SETTINGS);
   await world.advanceSeconds(0);
-  assert.deepEqual(world.events.slice(1), ['billing/settings Synced']);
+  assert.deepEqual([world.stateOf('billing/settings'), world.events], ['True Synced', []]);
 });
 
 test('a computed path stays out of the status and the log, also if another key has read it', async () => {

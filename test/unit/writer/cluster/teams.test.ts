@@ -53,7 +53,10 @@ test("a second installation's writer leaves the status of the first one's object
   await world.startWriter({ ownNamespace: 'other', isServed: (name) => name === 'unlisted' });
   for (const id of ['shop/own', 'unlisted/own']) world.apply(id, SETTINGS);
   await world.advanceSeconds(600);
-  assert.deepEqual(world.events.toSorted(), ['shop/own Synced', 'unlisted/own Synced']);
+  assert.deepEqual(
+    [world.stateOf('shop/own'), world.stateOf('unlisted/own'), world.statusWrites],
+    ['True Synced', 'True Synced', 2],
+  );
 });
 
 test("one team's thousand new and broken objects delay neither another's new object, nor its refresh or retry", async () => {
@@ -61,7 +64,7 @@ test("one team's thousand new and broken objects delay neither another's new obj
   world.apply('billing/old', SETTINGS);
   for (let index = 0; index < 1_000; index += 1)
     world.apply(`shop/s${index}`, index % 2 ? SETTINGS : { from: './absent' });
-  await world.advanceSeconds(5);
+  await world.advanceSeconds(1);
   world.apply('billing/new', SETTINGS);
   world.apply('billing/late', { from: './late' });
   await world.advanceSeconds(0.2);
@@ -76,6 +79,23 @@ test("one team's thousand new and broken objects delay neither another's new obj
   assert.equal(world.stateOf('billing/late'), 'True Synced');
   await world.advanceSeconds(45);
   assert.deepEqual(world.dataOf('billing/old'), { of: 'changed' });
+});
+
+test('the writer begins 200 new objects a second, and 50 after a restart', async () => {
+  using world = await twoTeams();
+  const readsInASecond = async () => {
+    await world.advanceSeconds(0.5);
+    world.audit.length = 0;
+    await world.advanceSeconds(1);
+    return world.audit.filter((line) => line.includes(' secret/data/')).length;
+  };
+  for (let index = 0; index < 350; index += 1) world.apply(`shop/s${index}`, SETTINGS);
+  const first = await readsInASecond();
+  await world.advanceSeconds(1);
+  world.writer.kill();
+  await world.startWriter();
+  const again = await readsInASecond();
+  assert.ok(Math.abs(first - 200) <= 2 && Math.abs(again - 50) <= 2, `${first} and ${again}`);
 });
 
 test("a new object doesn't wait for the regular refreshes after a restart", async () => {
