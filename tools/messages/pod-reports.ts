@@ -14,6 +14,7 @@ import {
 } from '../../src/shared/vault/client/vault-error.ts';
 import { explainRefusedLogin } from '../../src/shared/vault/refused-login.ts';
 import { diagnose } from '../../src/shared/wire/diagnosis.ts';
+import { mergeErrors } from '../../src/shared/wire/merge-failures.ts';
 import { isMissing, type Mistake, type MistakeKind } from '../../src/shared/wire/mistakes.ts';
 import { EXAMPLE_FOLDER } from '../../src/shared/wire/namespace-folder.ts';
 import { oldKubeletProblem } from '../../src/shared/wire/old-kubelet.ts';
@@ -22,7 +23,6 @@ import {
   encodeFailure,
   type FailureReason,
   InitError,
-  mergeErrors,
   parseFailure,
 } from '../../src/shared/wire/termination.ts';
 import { keysOf, type Message, type Section } from './section.ts';

@@ -1,6 +1,7 @@
 /** Reads and renders the secrets that a pod doesn't have yet. Its app starts with all of them, or not at all. */
 import { isDeepStrictEqual } from 'node:util';
-import { InitError, mergeErrors } from '../../shared/wire/termination.ts';
+import { mergeErrors } from '../../shared/wire/merge-failures.ts';
+import { InitError } from '../../shared/wire/termination.ts';
 import type { PodSecretsDeps, WaitAfter } from '../context/pod-secrets.ts';
 import { planSecrets, requestedSecrets, type SecretPlan } from './plan/plan.ts';
 import {

@@ -5,7 +5,7 @@ import { count, fields, text as textOf } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import { TIMEOUTS } from '../base/timeouts.ts';
-import { type MissingGrant, mergeGrants, parseGrant, withoutGrant } from './grant.ts';
+import { type MissingGrant, parseGrant, withoutGrant } from './grant.ts';
 import {
   describeMistakes,
   MAX_MISTAKES,
@@ -56,20 +56,6 @@ export function diagnose(...mistakes: readonly Mistake[]): Diagnosis {
   return { text: remedy ? `${message}: ${String(remedy)}` : message, mistakes };
 }
 
-export function mergeDiagnoses(all: readonly Diagnosis[]): Diagnosis {
-  const mistakes = all.flatMap((one) => one.mistakes ?? []);
-  const others = all.flatMap((one) => (one.mistakes ? [] : one.text));
-  const clauses = [...others, ...(mistakes.length > 0 ? [diagnose(...mistakes).text] : [])];
-  // A list of mistakes has the cause and the remedy at its end, where a cut would remove them.
-  const fits = clauses.join('; ').length <= MAX_TEXT_LENGTH;
-  return {
-    text: (fits ? clauses : all.map(({ text }) => text)).join('; '),
-    grant: mergeGrants(all.flatMap(({ grant }) => grant ?? [])),
-    cause: all.find(({ cause }) => cause)?.cause,
-    ...(others.length === 0 && { mistakes }),
-  };
-}
-
 const MISTAKES_OF_A_VERSION: readonly MistakeKind[] = [
   'missing-field',
   'missing-key',
@@ -89,7 +75,7 @@ export function blamesVersion({ mistakes = [] }: Diagnosis): boolean {
 }
 
 /** These limits keep a diagnosis within an answer to a push, a termination message and an Event. */
-const MAX_TEXT_LENGTH = 600;
+export const MAX_TEXT_LENGTH = 600;
 const MAX_MISTAKES_BYTES = 1_200;
 
 /** Shortens a pod's text by whole clauses, as long as the first one fits. */

@@ -3,7 +3,7 @@
  * where the controllers read whether the container has failed, or what it has delivered.
  */
 import { fieldsIn } from '../base/json.ts';
-import { type Diagnosis, fitMistakes, mergeDiagnoses, readDiagnosis } from './diagnosis.ts';
+import { type Diagnosis, fitMistakes, readDiagnosis } from './diagnosis.ts';
 import { withGrant } from './grant.ts';
 import { fitNames, parseNames, parseProblems, type SecretProblem } from './secret-problem.ts';
 import { encodeVersions, type VersionReport } from './versions.ts';
@@ -38,17 +38,6 @@ export class InitError extends Error {
     this.reason = reason;
     this.diagnosis = diagnosis;
   }
-}
-
-/** Merges errors under the reason of the first. A mistake in a secret counts once, however many lines use that secret. */
-export function mergeErrors(first: InitError, ...others: readonly InitError[]): InitError {
-  const alike = Map.groupBy([first, ...others], ({ message, diagnosis }) => {
-    const { kind, path, field } = diagnosis.mistakes?.[0] ?? {};
-    return path === undefined ? message : `${kind} ${path} ${field}`;
-  });
-  const parts = [...alike.values()].flatMap((errors) => errors.slice(0, 1));
-  const diagnosis = mergeDiagnoses(parts.map((part) => part.diagnosis));
-  return Object.assign(new InitError(first.reason, diagnosis), { parts });
 }
 
 /** The kubelet keeps only the last 4,096 bytes of a termination message, which would lose the reason at its start. */

@@ -11,7 +11,8 @@ import {
   isEngineError,
   type VaultError,
 } from '../../../shared/vault/client/vault-error.ts';
-import { type Diagnosis, diagnose, mergeDiagnoses } from '../../../shared/wire/diagnosis.ts';
+import { type Diagnosis, diagnose } from '../../../shared/wire/diagnosis.ts';
+import { mergeDiagnoses } from '../../../shared/wire/merge-failures.ts';
 import { hasWildcard } from '../../../shared/wire/mistakes.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { explainDenial, type LoginInfo, withoutDataSegment } from './denial.ts';

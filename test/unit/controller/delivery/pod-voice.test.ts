@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { inSentences, MAX_MESSAGE_LENGTH } from '../../../../src/shared/base/explanation.ts';
 import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';
+import { mergeErrors } from '../../../../src/shared/wire/merge-failures.ts';
 import { explain } from '../../../../src/shared/wire/problems/starting-pods.ts';
 import {
   encodeAnswer,
@@ -12,12 +13,7 @@ import {
   withReason,
 } from '../../../../src/shared/wire/push-answer.ts';
 import { describeProblem } from '../../../../src/shared/wire/secret-problem.ts';
-import {
-  encodeFailure,
-  InitError,
-  mergeErrors,
-  parseFailure,
-} from '../../../../src/shared/wire/termination.ts';
+import { encodeFailure, InitError, parseFailure } from '../../../../src/shared/wire/termination.ts';
 
 const NAMESPACE_POD = { namespace: 'shop', approle: 'shop', usesNamespaceRole: true };
 const warningFor = (termination: string, pod = {}) =>

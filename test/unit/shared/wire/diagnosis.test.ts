@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Secret } from '../../../../src/shared/base/secret.ts';
-import { type Diagnosis, diagnose, mergeDiagnoses } from '../../../../src/shared/wire/diagnosis.ts';
+import { type Diagnosis, diagnose } from '../../../../src/shared/wire/diagnosis.ts';
+import { mergeDiagnoses } from '../../../../src/shared/wire/merge-failures.ts';
 import { oldKubeletProblem } from '../../../../src/shared/wire/old-kubelet.ts';
 import {
   encodeAnswer,
