@@ -82,7 +82,15 @@ export const CASES: readonly Case[] = [
     command: 'init container with lines',
     input: ['secrets', 'secret'],
     ...BESIDE_AGENT,
+    target: ['round trips', 9],
     prepare: initWithLines,
+  },
+  {
+    command: 'init container with paths that lack `data/`',
+    input: ['secrets', 'secret'],
+    ...BESIDE_AGENT,
+    prepare: (stage, count) =>
+      init(stage, fileForEach(count), { VAULT_SECRETS: lines(count).replaceAll('/data/', '/') }),
   },
   {
     command: 'init container with a template',
