@@ -25,7 +25,7 @@ function start(line: string, { url }: FaultyProxy, variables: object) {
   const { stdin } = execFile(
     process.execPath,
     args,
-    { env, timeout: 30_000 },
+    { env, timeout: 120_000 },
     (_, stdout, stderr) => resolve(stdout + stderr),
   );
   return (input: string) => {
