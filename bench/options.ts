@@ -33,7 +33,7 @@ and the figures in ${README}. With --runs, --quick, --subject or --beside, it do
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours
   --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
-                    (init-cpu, commands, burst1000, quota, idle and the mixes).
+                    (init-cpu, commands, burst1000, quota, idle, admission and the mixes).
                     With --subject floor, only that version runs
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
   --out FILE        the file for the report (default ${LAST_RUN})

@@ -17,7 +17,7 @@ import { rotation } from './rotation.ts';
 import type { Scenario } from './scenario.ts';
 
 /** These scenarios start the programs that they are given. The others use this checkout. */
-const OF_ANY_VERSION = /^(init-cpu|commands|burst|quota|idle|mix)/;
+const OF_ANY_VERSION = /^(init-cpu|commands|burst|quota|idle|mix|admission)/;
 
 type Choice = Pick<Options, 'only' | 'quick' | 'subject' | 'beside'>;
 
