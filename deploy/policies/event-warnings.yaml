@@ -46,7 +46,8 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: |-
-          variables.text == variables.annotations[?'pod.boostport.com/warnings'].orValue('') ? []
+          variables.text == variables.annotations[?'pod.boostport.com/warnings'].orValue('') ?
+            # include pieces/no-change.cel
           : variables.text == '' ? [JSONPatch{op: 'remove', path: '/metadata/annotations/pod.boostport.com~1warnings'}]
           : size(variables.annotations) == 0
             ? [JSONPatch{op: 'add', path: '/metadata/annotations', value: {'pod.boostport.com/warnings': variables.text}}]

@@ -54,6 +54,11 @@ spec:
           {'container': dyn(parts[3]), 'key': dyn(parts[7] + '#' + parts[11]), 'isOptional': dyn(parts[14] == ':true')})
 
     # ---- 3. THE GAPS
+    # Few pods have any, and this question costs much less than the search below.
+    - name: hasGaps
+      expression: |-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(c,
+          has(c.env) && size(c.env.filter(e, has(e.valueFrom) && size(e.valueFrom) == 0)) > 0)
     - name: damagedContainers
       expression: |-
         variables.containers.map(c, {
@@ -81,7 +86,9 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: |-
-          variables.repairable.map(c, c.gaps.transformList(i, gap, JSONPatch{op: 'add', path: gap.path + '/fileKeyRef', value:
+          !variables.hasGaps ?
+            # include pieces/no-change.cel
+          : variables.repairable.map(c, c.gaps.transformList(i, gap, JSONPatch{op: 'add', path: gap.path + '/fileKeyRef', value:
             int(i) < c.firstVirtual
               ? {'volumeName': dyn('kubernetes-vault'), 'path': dyn('.vault-env'), 'key': dyn(gap.name), 'optional': dyn(true)}
               : {'volumeName': dyn('kubernetes-vault-env'), 'path': dyn('env'), 'key': dyn(c.references[int(i) - c.firstVirtual].key), 'optional': dyn(true)}

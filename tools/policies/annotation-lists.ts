@@ -35,13 +35,24 @@ function list(items: readonly string[]): string {
   return lines.length > 1 ? `[\n  ${lines.join(',\n  ')}\n]` : `[${lines.join()}]`;
 }
 
+const FORMATTED = Object.entries(FORMATS).map(([format, { pattern, text }]) => {
+  const names = AUTHORS_ANNOTATIONS.filter((one) => one.format === format).map(fullName);
+  return { names, pattern, text };
+});
+
 function formats(): string[] {
-  return Object.entries(FORMATS).map(([format, { pattern, text }]) => {
-    const names = AUTHORS_ANNOTATIONS.filter((annotation) => annotation.format === format);
-    // The API server would compile a regular expression for the names again for each annotation of each pod.
-    const shortened = names.map(({ name }) => shortName(name)).join(' ');
-    return `{'names': ${quoted(shortened)}, 'value': ${regex(pattern)}, 'text': ${quoted(text)}}`;
-  });
+  return FORMATTED.map(
+    ({ names, text }) =>
+      `{'names': ${quoted(names.map(shortName).join(' '))}, 'text': ${quoted(text)}}`,
+  );
+}
+
+/** A condition on `key`, which is a key of the variable `ourAnnotations`. */
+function isMalformed(): string {
+  return FORMATTED.map(
+    ({ names, pattern }) =>
+      `(key in ${shortNames(names)} && !variables.ourAnnotations[key].matches(${regex(pattern)}))`,
+  ).join(' ||\n');
 }
 
 /** What `${NAME}` stands for in deploy/policies. Names are short, unless the list's own name ends with `Keys`. */
@@ -59,6 +70,7 @@ export const ANNOTATION_LISTS: Readonly<Record<string, string>> = {
     AUTHORS_ANNOTATIONS.filter((annotation) => annotation.worksWithInjector).map(fullName),
   ),
   formats: list(formats()),
+  isMalformed: isMalformed(),
   spellingHints: list(
     SPELLING_HINTS.flatMap(([name, pattern]) =>
       pattern ? `[${quoted(shortName(name))}, ${regex(pattern)}]` : [],

@@ -6,8 +6,8 @@
 # A pod that was copied from an admitted one may have the mount already.
 - name: gatePatch
   expression: |-
-    variables.gatedApps.filter(c, variables.initEnv.STATE_PATH != '' && !(c.name in variables.meshContainers) &&
-      !c.spec.?volumeMounts.orValue([]).exists(mount, mount.?mountPath.orValue('') == '/.kubernetes-vault')).map(c,
+    variables.initEnv.STATE_PATH == '' ? [] : variables.gatedApps.map(c, !(c.name in variables.meshContainers) &&
+      size(c.spec.?volumeMounts.orValue([]).filter(mount, has(mount.mountPath) && mount.mountPath == '/.kubernetes-vault')) == 0,
         (has(c.spec.volumeMounts) || c.path in variables.pathsWithFolder ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
         [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault-state'), 'mountPath': dyn('/.kubernetes-vault'),
           'subPath': dyn('gate/token'), 'readOnly': dyn(true)})}]

@@ -1,14 +1,13 @@
 # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
 - name: takenNames
   expression: |-
-    variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-    variables.pod.spec.?volumes.orValue([])
-      .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
-      .map(volume, volume.?name.orValue(''))
-      .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
-        (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
-        (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
-      .map(name, 'volume ' + name)
+    variables.containers.map(c, c.name.matches('^kubernetes-vault(-sidecar)?$'), 'container ' + c.name) +
+    variables.pod.spec.?volumes.orValue([]).filter(volume, has(volume.name) && volume.name.startsWith('kubernetes-vault'))
+      .filter(volume, volume.name.matches('^kubernetes-vault-(annotations|templates|login|state)$') ||
+        (volume.name == 'kubernetes-vault' && volume.?emptyDir.?medium.orValue('') != 'Memory') ||
+        (volume.name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+        (volume.name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+      .map(volume, 'volume ' + volume.name)
 - name: osProblems
   expression: |-
     variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
@@ -23,9 +22,10 @@
     variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
     variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
       .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-    variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+    [[variables.folder, variables.folder + '/']].map(paths,
+      variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in paths)))[0]
       .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another directory') +
-    variables.containers
-      .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
+    (variables.port in variables.takenPorts ? variables.containers : [])
+      .filter(c, c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
       .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
         ': choose another one with pod.boostport.com/vault-init-port')

@@ -7,8 +7,9 @@
 # A mesh's containers must keep their own users, so they don't count.
 - name: readers
   expression: |-
-    (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
-      !(c.name in variables.meshContainers) && !(c.user == 0 && c.rootReadsAll))
+    size(variables.privateFiles) == 0 ? []
+    : (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).map(c, variables.identities[c.path])
+      .filter(c, !(c.name in variables.meshContainers) && !(c.user == 0 && c.rootReadsAll))
 # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
 - name: sharedGroups
   expression: |-
@@ -18,7 +19,9 @@
       .filter(group, variables.readers.all(c, group in c.groups))
 # The group that our container takes for the sake of the files, or -1 if it keeps its default.
 - name: groupForFiles
-  expression: 'size(variables.sharedGroups) == 0 || variables.defaultGroup in variables.sharedGroups ? -1 : variables.sharedGroups[0]'
+  expression: |-
+    size(variables.privateFiles) == 0 || size(variables.sharedGroups) == 0 || variables.defaultGroup in variables.sharedGroups
+      ? -1 : variables.sharedGroups[0]
 # The users of the readers for which that group is not enough.
 - name: lockedOutUsers
   expression: |-
@@ -34,5 +37,5 @@
 # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
 - name: userForFiles
   expression: |-
-    variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
+    size(variables.privateFiles) == 0 || variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
     : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)

@@ -19,10 +19,11 @@
 # IGNORED ANNOTATIONS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
 - name: misspelt
   expression: |-
-    variables.annotations.map(key, string(key)).filter(key,
+    variables.annotations.filter(key,
       !(key in ${knownKeys}) &&
       (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
         (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+      .map(key, string(key))
 # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
 - name: spellingHints
   expression: |-
@@ -36,15 +37,19 @@
     size(variables.misspelt) == 0 ? [] : variables.typos.map(typo, typo.key + ' is unknown: ' + (typo.nearest != ''
       ? 'the nearest name is pod.boostport.com/vault-' + typo.nearest
       : 'use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
-# The variables of our init container, if a policy or `inject` has added it and found no problem.
-- name: injectedEnv
+# Our init container, if a policy or `inject` has added it and found no problem. Then its variables, and their names.
+- name: injected
   expression: |-
     variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
       ['VAULT_APPROLE', 'VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN'].exists(name, name in c.env) &&
       !('INJECTION_PROBLEMS' in c.env) &&
-      c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
+      c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault'))
+- name: injectedEnv
+  expression: variables.injected.map(c, c.spec.env).flatten()
+- name: injectedNames
+  expression: variables.injected.map(c, c.env).flatten()
 - name: isInjected
-  expression: size(variables.injectedEnv) > 0
+  expression: size(variables.injected) > 0
 # The annotations that our container needs. It also has a file for vault-refresh-at, which may stay empty.
 - name: projectedAnnotations
   expression: |-
@@ -63,14 +68,15 @@
       variables.role.matches(r'^[\w.-]+$') && !variables.injectedEnv.exists(one,
         one.name in ['VAULT_APPROLE', 'VAULT_ROLE'] && one.?value.orValue('') == variables.role)
         ? ('approle' in variables.ourAnnotations ? 'vault-approle' : 'vault-role') : '',
-      variables.injectedEnv.filter(one, one.name == 'APP_FOLDER').map(one, one.?value.orValue('')).join('') !=
+      ('APP_FOLDER' in variables.injectedNames
+        ? variables.injectedEnv.map(one, one.name == 'APP_FOLDER', one.?value.orValue('')).join('') : '') !=
         ('folder' in variables.ourAnnotations ? variables.folder : '') ? 'vault-folder' : '',
-      ('templates' in variables.ourAnnotations) != variables.injectedEnv.exists(one, one.name == 'TEMPLATES_PATH') ? 'vault-templates' : '',
+      ('templates' in variables.ourAnnotations) != ('TEMPLATES_PATH' in variables.injectedNames) ? 'vault-templates' : '',
       variables.injectedApps.exists(c, variables.envNames.exists(name, !(name in c.env))) ? 'vault-env' : '',
       size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projectedAnnotations) ? 'vault-secrets' : '',
-      variables.restartsOnChange != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ||
-        variables.rollsOutOnChange != variables.injectedEnv.exists(one, one.name == 'REPORT_VERSIONS') ? 'vault-on-change' : '',
-      'renew' in variables.ourAnnotations && variables.isSidecar != variables.injectedEnv.exists(one, one.name in ['KEEP_RENEWING', 'STATE_PATH'])
+      variables.restartsOnChange != ('RESTART_CONTAINERS' in variables.injectedNames) ||
+        variables.rollsOutOnChange != ('REPORT_VERSIONS' in variables.injectedNames) ? 'vault-on-change' : '',
+      'renew' in variables.ourAnnotations && variables.isSidecar != ['KEEP_RENEWING', 'STATE_PATH'].exists(name, name in variables.injectedNames)
         ? 'vault-renew' : '',
       variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
         ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
@@ -89,8 +95,7 @@
         'give it another name, and see docs/how-to/real-secrets.md')
 - name: unservedSecrets
   expression: |-
-    variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
-      .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))
+    variables.virtualSecrets.filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))
 # This is about the first of those Secrets, so it may be read only if there is one.
 - name: whyUnserved
   expression: |-
@@ -111,7 +116,7 @@
     variables.pullSecretsFromVault +
     (size(variables.unservedSecrets) == 0 || variables.hasFailedInjection ? []
       : ['the Secret ' + variables.unservedSecrets[0] + ' is not served from Vault: ' + variables.whyUnserved]) +
-    variables.unusedDefinitions
+    (size(variables.definedSecrets) == 0 ? [] : variables.unusedDefinitions)
 
 # Why the pod's request as a whole has no effect.
 - name: leftToInjector
@@ -172,15 +177,18 @@
         : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
         : variables.refresh != variables.ourAnnotations.refresh
           ? ['vault-refresh is raised to ' + variables.minRefresh + ', the minimum interval that this cluster allows'] : [])
+# This is a map, because searching a list for each of several thousand entries would exceed CEL's cost limit.
+- name: envNameSet
+  expression: 'variables.envNames.transformMapEntry(i, name, {string(name): true})'
 # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file,
 # or has lost its source, which the policy kubernetes-vault-repair may yet put back.
 - name: shadowedVariables
   expression: |-
-    variables.injectedApps.filter(c, size(variables.envNames) > 0 && (variables.asksUs || variables.isInjected)).map(c,
-      c.env.transformList(i, name,
+    size(variables.envNames) == 0 || !(variables.asksUs || variables.isInjected) ? []
+    : variables.injectedApps.map(c,
+      c.env.transformList(i, name, !(name in variables.envNameSet) ||
         [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.hasValue() &&
-          (size(c.spec.env[at].valueFrom) == 0 ? c.env[at] : c.spec.env[at].valueFrom.?fileKeyRef.?key.orValue('')) == name) ||
-          !(name in variables.envNames) ? []
+          (size(c.spec.env[at].valueFrom) == 0 ? c.env[at] : c.spec.env[at].valueFrom.?fileKeyRef.?key.orValue('')) == name) ? []
         : ['the container ' + c.name + ' sets ' + name + ' in its own env, which overrides the secret' +
           (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
             ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
@@ -189,12 +197,13 @@
 # and the ConfigMap may have other keys, so this is no error.
 - name: templateVolumes
   expression: |-
-    variables.pod.spec.?volumes.orValue([]).filter(v, 'templates' in variables.ourAnnotations &&
+    variables.pod.spec.?volumes.orValue([]).filter(v,
       ([dyn(v)] + v.?projected.?sources.orValue([]).map(s, dyn(s))).exists(s, s.?configMap.?name.orValue('') == variables.ourAnnotations.templates))
       .map(v, v.?name.orValue(''))
 - name: mountedTemplates
   expression: |-
-    variables.injectedApps.filter(c, variables.asksUs || variables.isInjected).map(c,
+    !('templates' in variables.ourAnnotations) || size(variables.templateVolumes) == 0 ? []
+    : variables.injectedApps.filter(c, variables.asksUs || variables.isInjected).map(c,
       c.spec.?volumeMounts.orValue([]).filter(mount, mount.?name.orValue('') in variables.templateVolumes).map(mount,
         'the container ' + c.name + ' mounts the ConfigMap ' + variables.ourAnnotations.templates + ' at ' + string(mount.?mountPath.orValue('')) +
         ', where it reads the text of the templates instead of the secrets: remove that mount, and read the files in ' + variables.folder +

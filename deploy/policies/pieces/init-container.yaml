@@ -54,14 +54,15 @@
 # The API server would refuse a Windows pod for the fields that only Linux has, and no one would see our explanation.
 - name: initSecurityContext
   expression: |-
-    variables.securityContext
-      .filter(key, variables.podOs == 'windows' ? key == 'runAsNonRoot' : key != 'seccompProfile' || !variables.leavesSeccompToOpenShift)
+    variables.podOs != 'windows' && !variables.leavesSeccompToOpenShift ? dyn(variables.securityContext)
+    : variables.securityContext.filter(key, variables.podOs == 'windows' ? key == 'runAsNonRoot' : key != 'seccompProfile')
       .transformMapEntry(i, key, {key: variables.securityContext[key]})
 # The pull secrets of the settings that the pod lacks. Only a pod without any inherits those of its service account. The
 # API server has copied them by now, but `inject`, whose request has no operation, would make the pod lose them.
 - name: addedPullSecrets
   expression: |-
-    [variables.pod.spec.?imagePullSecrets.orValue([])].map(own, variables.imagePullSecrets.map(secret, string(secret.name))
+    size(variables.imagePullSecrets) == 0 ? []
+    : [variables.pod.spec.?imagePullSecrets.orValue([])].map(own, variables.imagePullSecrets.map(secret, string(secret.name))
       .filter(name, (has(request.operation) || size(own) > 0) && !own.exists(secret, secret.?name.orValue('') == name)))[0]
 - name: initContainers
   expression: |-
@@ -69,9 +70,9 @@
       'name': container.name,
       'image': dyn(variables.image),
       'env': dyn(
-        variables.podFields
-          .filter(name, variables.initEnv.ANNOTATIONS_PATH != '' || (name == 'POD_NAMESPACE' && variables.loginMethod == 'namespace'))
-          .sort().map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
+        (variables.initEnv.ANNOTATIONS_PATH != '' ? variables.podFields.map(name, name).sort()
+          : variables.loginMethod == 'namespace' ? ['POD_NAMESPACE'] : [])
+          .map(name, dyn({'name': dyn(name), 'valueFrom': dyn({'fieldRef': {'fieldPath': variables.podFields[name]}})})) +
         // The saved state belongs to the pod with this UID, and not to a copy from a backup. A waiting pod tells its
         // reason only to a caller who knows the UID.
         (variables.initEnv.STATE_PATH == '' && !variables.waits ? []
@@ -82,8 +83,8 @@
         variables.env.filter(name, variables.initEnv[?name].orValue('') == '').sort()
           .map(name, dyn({'name': dyn(name), 'value': dyn(variables.env[name])})) +
         // Each $ is doubled, or the kubelet would expand $(NAME) in text that comes from the pod.
-        variables.initEnv.filter(name, variables.initEnv[name] != '' && (container.isSidecar || name != 'KEEP_RENEWING')).sort()
-          .map(name, dyn({'name': dyn(name), 'value': dyn(variables.initEnv[name].split('$').join('$$'))}))),
+        dyn([variables.initEnv].map(env, env.filter(name, env[name] != '' && (name != 'KEEP_RENEWING' || container.isSidecar)).sort()
+          .map(name, {'name': name, 'value': env[name].contains('$') ? env[name].split('$').join('$$') : env[name]}))[0])),
       // A sidecar declares its port, and so does a container that waits for a push. The exception is the first of two
       // containers on the default port: the API server warns of a port declared twice, and the controllers know the default.
       'ports': dyn(container.isSidecar ||

@@ -2,5 +2,5 @@
 # is the pod's only container.
 - name: meshContainers
   expression: |-
-    variables.containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
-      !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1)).map(c, c.name)
+    variables.containers.map(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+      !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1), c.name)

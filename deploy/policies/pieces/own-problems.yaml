@@ -3,10 +3,15 @@
 - name: formats
   expression: |-
     ${formats}
+# The regular expressions are written out, because the API server compiles any other again each time that it is used.
+- name: malformedAnnotations
+  expression: |-
+    variables.ourAnnotations.filter(key,
+      ${isMalformed})
 - name: formatProblems
   expression: |-
-    variables.formats.map(format,
-      variables.ourAnnotations.filter(key, key in format.names.split(' ') && !variables.ourAnnotations[key].matches(format.value)).sort()
+    size(variables.malformedAnnotations) == 0 ? [] : variables.formats.map(format,
+      variables.malformedAnnotations.filter(key, key in format.names.split(' ')).sort()
         .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
 - name: roleIdAdvice
   expression: |-
@@ -47,7 +52,7 @@
 - name: tooManyLines
   expression: |-
     ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.envNames) > 100) ||
-      size(('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
+      (size(variables.lines[key]) == 100 && size(('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s]', 101)) > 100))
       .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
         : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
 # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.

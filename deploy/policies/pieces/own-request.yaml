@@ -19,8 +19,8 @@
 # The lines of vault-env, vault-secrets and vault-as-secret, without comments. The init container refuses more than 100.
 - name: lines
   expression: |-
-    ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key:
-      ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+    ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key: !(key in variables.ourAnnotations) ? []
+      : ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
 # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
 # One name over the limit is enough to notice that there are too many.
 - name: writtenEnvNames
@@ -53,7 +53,7 @@
 # How often the sidecar reads the secrets again. It is empty unless the pod has a valid vault-refresh.
 - name: refresh
   expression: |-
-    variables.ourAnnotations[?'refresh'].orValue('').findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
+    !('refresh' in variables.ourAnnotations) ? '' : variables.ourAnnotations.refresh.findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
       .map(time, duration(time) < duration(variables.minRefresh) ? variables.minRefresh : time).join('')
 # The folder in which the apps find their files, without a slash at its end.
 - name: folder
@@ -62,11 +62,13 @@
   expression: variables.ourAnnotations[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
 # include pieces/mesh-containers.yaml
 - name: chosenContainers
-  expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+  expression: |-
+    size(variables.listedContainers) == 0 ? variables.containers : variables.containers.filter(c, c.name in variables.listedContainers)
 # The apps are the containers that get the secrets. A mesh's containers get only the folder: the mesh may move them
 # before ours, and the kubelet would then wait forever for their variables.
 - name: apps
-  expression: variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
+  expression: |-
+    size(variables.meshContainers) == 0 ? variables.chosenContainers : variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
 # A pod that has nothing but references gets no folder, so that each container sees only what it names.
 - name: appsWithFolder
   expression: |-

@@ -9,8 +9,7 @@
     // The path is in two parts because `inject` removes each annotation that is spelled out, and this one can be the author's.
     ('init-port' in variables.ourAnnotations || variables.port == variables.defaultPort ? []
       : [{'/metadata/annotations/' + 'pod.boostport.com~1vault-init-port': dyn(string(variables.port))}]) +
-    variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
-      .map(volume, {'/spec/volumes/-': dyn(volume)}) +
+    variables.volumes.map(volume, !(volume.name in variables.volumeNames), {'/spec/volumes/-': dyn(volume)}) +
     (size(variables.addedPullSecrets) == 0 || has(variables.pod.spec.imagePullSecrets) ? [] : [{'/spec/imagePullSecrets': dyn([])}]) +
     variables.addedPullSecrets.map(name, {'/spec/imagePullSecrets/-': dyn({'name': name})}) +
     variables.ourContainers.transformList(i, container, ['/spec/initContainers/' + string(i)].map(path,

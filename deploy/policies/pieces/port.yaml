@@ -1,7 +1,7 @@
 # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
 - name: takenPorts
   expression: |-
-    variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+    !variables.isSidecar ? [] : variables.containers.map(c, has(c.spec.ports), c.spec.ports.map(port, port.?containerPort.orValue(0))).flatten()
 # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
 # it is the first free one above Linux's ephemeral ports.
 # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
@@ -9,5 +9,5 @@
   expression: |-
     ('init-port' in variables.ourAnnotations
       ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
-      : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
+      : !(variables.defaultPort in variables.takenPorts) ? [] : [61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
     )[?0].orValue(variables.defaultPort)

@@ -8,7 +8,8 @@
 # The other names that we serve. Each line of vault-as-secret begins with one: `NAME/ = PATH` or `NAME/KEY = PATH#FIELD`.
 - name: definedSecrets
   expression: |-
-    ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+    !('as-secret' in variables.ourAnnotations) ? []
+    : ('\n' + variables.ourAnnotations['as-secret']).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
       .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
 # The pod's `secret` and `projected` volumes, both in the form of a projected one. A source of another kind has no name.
 # Kubernetes' default mode is 0644, which is 420 in decimal.
@@ -25,16 +26,20 @@
         'optional': dyn(s.?optional.orValue(false)),
         'items': dyn(s.?items.orValue([]))}))
     }]).flatten()
-# The Secrets that the pod's variables and volumes name, and those of them that we serve.
+# The Secrets that the pod's variables and volumes name, those of them that are meant to be virtual, and those that we serve.
 - name: namedSecrets
   expression: |-
     variables.containers.map(c,
-      c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+      c.spec.?env.orValue([]).map(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef), e.valueFrom.secretKeyRef.?name.orValue('')) +
       c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
-    variables.secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+    variables.pod.spec.?volumes.orValue([]).map(v, has(v.secret) || has(v.projected), has(v.secret) ? [v.secret.?secretName.orValue('')]
+      : v.projected.?sources.orValue([]).map(s, s.?secret.?name.orValue(''))).flatten()
+- name: virtualSecrets
+  expression: |-
+    [variables.definedSecrets].map(defined, variables.namedSecrets.filter(name, name in defined || name.startsWith('from-vault.')))[0]
 - name: vaultSecrets
   expression: |-
-    variables.namedSecrets.filter(name, name in variables.definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+    variables.fromVault != '' ? variables.virtualSecrets : variables.virtualSecrets.filter(name, name in variables.definedSecrets)
 # No pod gets two init containers, so an app that has moved here with the Vault Agent Injector's annotations keeps those.
 # The Event with which the controllers probe this policy has no spec, and uses an annotation to stand for a reference.
 - name: hasReferences
@@ -48,19 +53,22 @@
 # The references in `env`, with their positions, and the volumes that have a reference.
 - name: envReferences
   expression: |-
-    variables.containers.filter(c, variables.hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+    !variables.hasReferences ? [] : variables.containers.map(c, c.spec.?env.orValue([]).transformList(i, e,
       !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.vaultSecrets) ? [] : [{
         'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
         'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
         'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
       }]).flatten()).flatten()
 - name: volumeReferences
-  expression: variables.secretVolumes.filter(v, variables.hasReferences && v.sources.exists(s, s.name in variables.vaultSecrets))
+  expression: |-
+    !variables.hasReferences ? [] : variables.secretVolumes.filter(v, v.sources.exists(s, s.name in variables.vaultSecrets))
 # The containers that mount one of those volumes, with the init containers last.
 - name: volumeReaders
   expression: |-
-    (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
+    size(variables.volumeReferences) == 0 ? []
+    : (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
       variables.volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+      .map(c, variables.identities[c.path])
 # The owners other than root that those volumes name for their files, with `defaultUser` or an item's `user`.
 - name: namedOwners
   expression: |-
@@ -71,7 +79,8 @@
 # A named owner comes first, except on OpenShift, which would refuse the pod for a user outside of the namespace's range.
 - name: userForVolumes
   expression: |-
-    size(variables.namedOwners) > 0 && !variables.isOpenShift ? variables.namedOwners[0]
+    size(variables.volumeReferences) == 0 ? -1
+    : size(variables.namedOwners) > 0 && !variables.isOpenShift ? variables.namedOwners[0]
     : variables.volumeReaders.filter(c, c.user > 0 && variables.volumeReferences.exists(v,
       c.spec.volumeMounts.exists(mount, mount.?name.orValue('') == v.name) &&
       v.sources.exists(s, (size(s.items) == 0 ? [v.defaultMode] : s.items.map(item, item.?mode.orValue(v.defaultMode)))

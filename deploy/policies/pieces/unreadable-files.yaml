@@ -3,13 +3,15 @@
   expression: |-
     variables.isInjected ? variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
     : variables.agentAnnotations && variables.injector_asksAgent && size(variables.injector_unsupported + variables.injector_problems) == 0
+- name: guardedFiles
+  expression: 'variables.servesAgent ? variables.injector_privateFiles : variables.privateFiles'
 - name: access
   expression: |-
     variables.servesAgent
-    ? {'files': dyn(variables.injector_privateFiles), 'readers': dyn(variables.injector_readers),
+    ? {'readers': dyn(variables.injector_readers),
       'runAsUser': dyn(variables.injector_runAsUser), 'runAsGroup': dyn(variables.injector_runAsGroup),
       'fixedIds': dyn(variables.injector_fixedIds), 'seesSidecar': dyn(variables.injector_seesSidecar)}
-    : {'files': dyn(variables.privateFiles), 'readers': dyn(variables.asksUs || variables.isInjected ? variables.readers : []),
+    : {'readers': dyn(variables.asksUs || variables.isInjected ? variables.readers : []),
       'runAsUser': dyn(variables.runAsUser), 'runAsGroup': dyn(variables.runAsGroup),
       'fixedIds': dyn(variables.fixedIds), 'seesSidecar': dyn(variables.seesSidecar)}
 # The user and group of the files: those of the container that the pod has, or will get.
@@ -34,8 +36,9 @@
 # Each such container, with the files that it can't read.
 - name: lockedOut
   expression: |-
-    variables.appReaders.filter(c, c.user != variables.owner.runAsUser && !(c.user < 0 && 'runAsUser' in variables.assumedIds))
-      .map(c, {'name': dyn(c.name), 'user': dyn(c.user), 'files': dyn(variables.access.files.filter(file,
+    size(variables.guardedFiles) == 0 ? []
+    : variables.appReaders.filter(c, c.user != variables.owner.runAsUser && !(c.user < 0 && 'runAsUser' in variables.assumedIds))
+      .map(c, {'name': dyn(c.name), 'user': dyn(c.user), 'files': dyn(variables.guardedFiles.filter(file,
         !file.mode.matches('[4-7].$') ||
         !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
       .filter(c, size(c.files) > 0)
@@ -43,8 +46,9 @@
 # After the mutation, only our container's description has them.
 - name: ignoredOwners
   expression: |-
-    (variables.namedOwners.filter(user, variables.asksUs).map(user, string(user)) +
-      variables.injectedEnv.filter(one, one.name == 'SECRET_REFERENCES').map(one, one.?value.orValue('')).join('')
+    (variables.asksUs && variables.hasReferences ? variables.namedOwners.map(user, string(user))
+      : !('SECRET_REFERENCES' in variables.injectedNames) ? []
+      : variables.injectedEnv.map(one, one.name == 'SECRET_REFERENCES', one.?value.orValue('')).join('')
         .findAll('"owner":[1-9][0-9]*', 1000).map(found, found.substring(size('"owner":'))))
       .filter(user, user != string(variables.owner.runAsUser))
 # An fsGroup always helps. So does the owner's user, but that is bad advice if it is root, or the app sees the sidecar.

@@ -116,15 +116,13 @@ spec:
     # vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
     - name: ourAnnotations
       expression: |-
-        variables.annotations.map(key, string(key))
-          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
+        variables.annotations.filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
     - name: podOs
       expression: variables.pod.spec.?os.?name.orValue('')
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
-    # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
-    # that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
+    # All containers, each with its JSON path and the names of its variables.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
@@ -132,14 +130,21 @@ spec:
           'path': dyn('/spec/' + kind + '/' + string(i)),
           'isInit': dyn(kind == 'initContainers'),
           'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
-          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
-          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-            variables.podSecurityContext.?supplementalGroups.orValue([])),
-          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
-            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
+    # By its path, each container with its user and groups. Here and below, -1 stands for a user or group that the manifest
+    # doesn't set. As root, a container reads any file, unless it drops that capability.
+    - name: identities
+      expression: |-
+        variables.containers.transformMapEntry(i, c, {string(c.path): [c.spec.?securityContext.orValue({})].map(own, {
+          'name': dyn(c.name), 'path': dyn(c.path), 'spec': dyn(c.spec),
+          'user': dyn(own.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([own.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(own.?privileged.orValue(false) ||
+            own.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !own.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))
+        })[0]})
     # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
@@ -176,7 +181,8 @@ spec:
     # The other names that we serve. Each line of vault-as-secret begins with one: `NAME/ = PATH` or `NAME/KEY = PATH#FIELD`.
     - name: definedSecrets
       expression: |-
-        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+        !('as-secret' in variables.ourAnnotations) ? []
+        : ('\n' + variables.ourAnnotations['as-secret']).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
           .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
     # The pod's `secret` and `projected` volumes, both in the form of a projected one. A source of another kind has no name.
     # Kubernetes' default mode is 0644, which is 420 in decimal.
@@ -193,16 +199,20 @@ spec:
             'optional': dyn(s.?optional.orValue(false)),
             'items': dyn(s.?items.orValue([]))}))
         }]).flatten()
-    # The Secrets that the pod's variables and volumes name, and those of them that we serve.
+    # The Secrets that the pod's variables and volumes name, those of them that are meant to be virtual, and those that we serve.
     - name: namedSecrets
       expression: |-
         variables.containers.map(c,
-          c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+          c.spec.?env.orValue([]).map(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef), e.valueFrom.secretKeyRef.?name.orValue('')) +
           c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
-        variables.secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+        variables.pod.spec.?volumes.orValue([]).map(v, has(v.secret) || has(v.projected), has(v.secret) ? [v.secret.?secretName.orValue('')]
+          : v.projected.?sources.orValue([]).map(s, s.?secret.?name.orValue(''))).flatten()
+    - name: virtualSecrets
+      expression: |-
+        [variables.definedSecrets].map(defined, variables.namedSecrets.filter(name, name in defined || name.startsWith('from-vault.')))[0]
     - name: vaultSecrets
       expression: |-
-        variables.namedSecrets.filter(name, name in variables.definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+        variables.fromVault != '' ? variables.virtualSecrets : variables.virtualSecrets.filter(name, name in variables.definedSecrets)
     # No pod gets two init containers, so an app that has moved here with the Vault Agent Injector's annotations keeps those.
     # The Event with which the controllers probe this policy has no spec, and uses an annotation to stand for a reference.
     - name: hasReferences
@@ -216,19 +226,22 @@ spec:
     # The references in `env`, with their positions, and the volumes that have a reference.
     - name: envReferences
       expression: |-
-        variables.containers.filter(c, variables.hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+        !variables.hasReferences ? [] : variables.containers.map(c, c.spec.?env.orValue([]).transformList(i, e,
           !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.vaultSecrets) ? [] : [{
             'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
             'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
             'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
           }]).flatten()).flatten()
     - name: volumeReferences
-      expression: variables.secretVolumes.filter(v, variables.hasReferences && v.sources.exists(s, s.name in variables.vaultSecrets))
+      expression: |-
+        !variables.hasReferences ? [] : variables.secretVolumes.filter(v, v.sources.exists(s, s.name in variables.vaultSecrets))
     # The containers that mount one of those volumes, with the init containers last.
     - name: volumeReaders
       expression: |-
-        (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
+        size(variables.volumeReferences) == 0 ? []
+        : (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
           variables.volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+          .map(c, variables.identities[c.path])
     # The owners other than root that those volumes name for their files, with `defaultUser` or an item's `user`.
     - name: namedOwners
       expression: |-
@@ -239,7 +252,8 @@ spec:
     # A named owner comes first, except on OpenShift, which would refuse the pod for a user outside of the namespace's range.
     - name: userForVolumes
       expression: |-
-        size(variables.namedOwners) > 0 && !variables.isOpenShift ? variables.namedOwners[0]
+        size(variables.volumeReferences) == 0 ? -1
+        : size(variables.namedOwners) > 0 && !variables.isOpenShift ? variables.namedOwners[0]
         : variables.volumeReaders.filter(c, c.user > 0 && variables.volumeReferences.exists(v,
           c.spec.volumeMounts.exists(mount, mount.?name.orValue('') == v.name) &&
           v.sources.exists(s, (size(s.items) == 0 ? [v.defaultMode] : s.items.map(item, item.?mode.orValue(v.defaultMode)))
@@ -309,8 +323,8 @@ spec:
     # The lines of vault-env, vault-secrets and vault-as-secret, without comments. The init container refuses more than 100.
     - name: lines
       expression: |-
-        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key:
-          ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key: !(key in variables.ourAnnotations) ? []
+          : ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
     # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
     # One name over the limit is enough to notice that there are too many.
     - name: writtenEnvNames
@@ -338,7 +352,7 @@ spec:
     # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
     - name: takenPorts
       expression: |-
-        variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+        !variables.isSidecar ? [] : variables.containers.map(c, has(c.spec.ports), c.spec.ports.map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
     # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
@@ -346,12 +360,12 @@ spec:
       expression: |-
         ('init-port' in variables.ourAnnotations
           ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
-          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
+          : !(variables.defaultPort in variables.takenPorts) ? [] : [61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
         )[?0].orValue(variables.defaultPort)
     # How often the sidecar reads the secrets again. It is empty unless the pod has a valid vault-refresh.
     - name: refresh
       expression: |-
-        variables.ourAnnotations[?'refresh'].orValue('').findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
+        !('refresh' in variables.ourAnnotations) ? '' : variables.ourAnnotations.refresh.findAll(r'^(\d{1,5}[hms]){1,3}$', 1)
           .map(time, duration(time) < duration(variables.minRefresh) ? variables.minRefresh : time).join('')
     # The folder in which the apps find their files, without a slash at its end.
     - name: folder
@@ -362,14 +376,16 @@ spec:
     # is the pod's only container.
     - name: meshContainers
       expression: |-
-        variables.containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
-          !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1)).map(c, c.name)
+        variables.containers.map(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+          !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1), c.name)
     - name: chosenContainers
-      expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+      expression: |-
+        size(variables.listedContainers) == 0 ? variables.containers : variables.containers.filter(c, c.name in variables.listedContainers)
     # The apps are the containers that get the secrets. A mesh's containers get only the folder: the mesh may move them
     # before ours, and the kubelet would then wait forever for their variables.
     - name: apps
-      expression: variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
+      expression: |-
+        size(variables.meshContainers) == 0 ? variables.chosenContainers : variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
     # A pod that has nothing but references gets no folder, so that each container sees only what it names.
     - name: appsWithFolder
       expression: |-
@@ -427,8 +443,9 @@ spec:
     # A mesh's containers must keep their own users, so they don't count.
     - name: readers
       expression: |-
-        (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).filter(c, size(variables.privateFiles) > 0 &&
-          !(c.name in variables.meshContainers) && !(c.user == 0 && c.rootReadsAll))
+        size(variables.privateFiles) == 0 ? []
+        : (variables.apps.filter(c, !c.isInit) + variables.apps.filter(c, c.isInit)).map(c, variables.identities[c.path])
+          .filter(c, !(c.name in variables.meshContainers) && !(c.user == 0 && c.rootReadsAll))
     # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: sharedGroups
       expression: |-
@@ -438,7 +455,9 @@ spec:
           .filter(group, variables.readers.all(c, group in c.groups))
     # The group that our container takes for the sake of the files, or -1 if it keeps its default.
     - name: groupForFiles
-      expression: 'size(variables.sharedGroups) == 0 || variables.defaultGroup in variables.sharedGroups ? -1 : variables.sharedGroups[0]'
+      expression: |-
+        size(variables.privateFiles) == 0 || size(variables.sharedGroups) == 0 || variables.defaultGroup in variables.sharedGroups
+          ? -1 : variables.sharedGroups[0]
     # The users of the readers for which that group is not enough.
     - name: lockedOutUsers
       expression: |-
@@ -454,7 +473,7 @@ spec:
     # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
     - name: userForFiles
       expression: |-
-        variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
+        size(variables.privateFiles) == 0 || variables.keepsUser || variables.defaultUser in variables.lockedOutUsers ? -1
         : variables.lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
     # What the patch writes into the securityContext of our containers. The files of the annotations come first: their modes
     # are fixed, while the init container can widen those in the volumes of references.
@@ -471,18 +490,28 @@ spec:
     - name: formats
       expression: |-
         [
-          {'names': 'renew', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-          {'names': 'on-change', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-          {'names': 'folder', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-          {'names': 'templates', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-          {'names': 'refresh', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-          {'names': 'requests-cpu limits-cpu', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-          {'names': 'requests-memory limits-memory requests-ephemeral-storage limits-ephemeral-storage', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
+          {'names': 'renew', 'text': '"true" or "false"'}, {'names': 'on-change', 'text': '"restart" or "rollout"'},
+          {'names': 'folder', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'names': 'templates', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'names': 'refresh', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'names': 'requests-cpu limits-cpu', 'text': 'an amount of CPU, such as 100m'},
+          {'names': 'requests-memory limits-memory requests-ephemeral-storage limits-ephemeral-storage', 'text': 'a size, such as 128Mi'}
         ]
+    # The regular expressions are written out, because the API server compiles any other again each time that it is used.
+    - name: malformedAnnotations
+      expression: |-
+        variables.ourAnnotations.filter(key,
+          (key in ['renew'] && !variables.ourAnnotations[key].matches('^(true|false)$')) ||
+          (key in ['on-change'] && !variables.ourAnnotations[key].matches('^(restart|rollout)$')) ||
+          (key in ['folder'] && !variables.ourAnnotations[key].matches(r'^(/\.?[\w@+-][\w.@+-]*)+/?$')) ||
+          (key in ['templates'] && !variables.ourAnnotations[key].matches('^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$')) ||
+          (key in ['refresh'] && !variables.ourAnnotations[key].matches(r'^(\d{1,5}[hms]){1,3}$')) ||
+          (key in ['requests-cpu', 'limits-cpu'] && !variables.ourAnnotations[key].matches(r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$')) ||
+          (key in ['requests-memory', 'limits-memory', 'requests-ephemeral-storage', 'limits-ephemeral-storage'] && !variables.ourAnnotations[key].matches(r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$')))
     - name: formatProblems
       expression: |-
-        variables.formats.map(format,
-          variables.ourAnnotations.filter(key, key in format.names.split(' ') && !variables.ourAnnotations[key].matches(format.value)).sort()
+        size(variables.malformedAnnotations) == 0 ? [] : variables.formats.map(format,
+          variables.malformedAnnotations.filter(key, key in format.names.split(' ')).sort()
             .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
     - name: roleIdAdvice
       expression: |-
@@ -491,14 +520,13 @@ spec:
     # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
     - name: takenNames
       expression: |-
-        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-        variables.pod.spec.?volumes.orValue([])
-          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
-          .map(volume, volume.?name.orValue(''))
-          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
-          .map(name, 'volume ' + name)
+        variables.containers.map(c, c.name.matches('^kubernetes-vault(-sidecar)?$'), 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([]).filter(volume, has(volume.name) && volume.name.startsWith('kubernetes-vault'))
+          .filter(volume, volume.name.matches('^kubernetes-vault-(annotations|templates|login|state)$') ||
+            (volume.name == 'kubernetes-vault' && volume.?emptyDir.?medium.orValue('') != 'Memory') ||
+            (volume.name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (volume.name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(volume, 'volume ' + volume.name)
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
@@ -513,10 +541,11 @@ spec:
         variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+        [[variables.folder, variables.folder + '/']].map(paths,
+          variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in paths)))[0]
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another directory') +
-        variables.containers
-          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
+        (variables.port in variables.takenPorts ? variables.containers : [])
+          .filter(c, c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
             ': choose another one with pod.boostport.com/vault-init-port')
     - name: loginProblems
@@ -553,7 +582,7 @@ spec:
     - name: tooManyLines
       expression: |-
         ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.envNames) > 100) ||
-          size(('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
+          (size(variables.lines[key]) == 100 && size(('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s]', 101)) > 100))
           .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
             : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
     # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
@@ -592,8 +621,8 @@ spec:
     # is the pod's only container.
     - name: injector_meshContainers
       expression: |-
-        variables.containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
-          !(c.name in variables.injector_listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1)).map(c, c.name)
+        variables.containers.map(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+          !(c.name in variables.injector_listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1), c.name)
     # The containers that get the secrets. As with the injector, the init containers always do.
     - name: injector_apps
       expression: variables.containers.filter(c, size(variables.injector_listedContainers) == 0 || c.name in variables.injector_listedContainers || c.isInit)
@@ -602,7 +631,7 @@ spec:
     # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
     - name: injector_takenPorts
       expression: |-
-        variables.containers.filter(c, variables.injector_isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+        !variables.injector_isSidecar ? [] : variables.containers.map(c, has(c.spec.ports), c.spec.ports.map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
     # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
@@ -610,7 +639,7 @@ spec:
       expression: |-
         ('init-port' in variables.ourAnnotations
           ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
-          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.injector_takenPorts))
+          : !(variables.defaultPort in variables.injector_takenPorts) ? [] : [61000, 61001, 61002].filter(port, !(port in variables.injector_takenPorts))
         )[?0].orValue(variables.defaultPort)
     # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: injector_roleId
@@ -785,8 +814,9 @@ spec:
     # A mesh's containers must keep their own users, so they don't count.
     - name: injector_readers
       expression: |-
-        (variables.injector_apps.filter(c, !c.isInit) + variables.injector_apps.filter(c, c.isInit)).filter(c, size(variables.injector_privateFiles) > 0 &&
-          !(c.name in variables.injector_meshContainers) && !(c.user == 0 && c.rootReadsAll))
+        size(variables.injector_privateFiles) == 0 ? []
+        : (variables.injector_apps.filter(c, !c.isInit) + variables.injector_apps.filter(c, c.isInit)).map(c, variables.identities[c.path])
+          .filter(c, !(c.name in variables.injector_meshContainers) && !(c.user == 0 && c.rootReadsAll))
     # If a private file is readable by its group: the groups that all readers have. Only three are tried, to bound the cost.
     - name: injector_sharedGroups
       expression: |-
@@ -796,7 +826,9 @@ spec:
           .filter(group, variables.injector_readers.all(c, group in c.groups))
     # The group that our container takes for the sake of the files, or -1 if it keeps its default.
     - name: injector_groupForFiles
-      expression: 'size(variables.injector_sharedGroups) == 0 || variables.injector_defaultGroup in variables.injector_sharedGroups ? -1 : variables.injector_sharedGroups[0]'
+      expression: |-
+        size(variables.injector_privateFiles) == 0 || size(variables.injector_sharedGroups) == 0 || variables.injector_defaultGroup in variables.injector_sharedGroups
+          ? -1 : variables.injector_sharedGroups[0]
     # The users of the readers for which that group is not enough.
     - name: injector_lockedOutUsers
       expression: |-
@@ -812,7 +844,7 @@ spec:
     # The user that our container takes for the sake of the files, or -1: the first of those users that isn't root.
     - name: injector_userForFiles
       expression: |-
-        variables.injector_keepsUser || variables.injector_defaultUser in variables.injector_lockedOutUsers ? -1
+        size(variables.injector_privateFiles) == 0 || variables.injector_keepsUser || variables.injector_defaultUser in variables.injector_lockedOutUsers ? -1
         : variables.injector_lockedOutUsers.filter(user, user != 0)[?0].orValue(-1)
     # What the patch writes into the securityContext of our containers.
     - name: injector_runAsUser
@@ -826,14 +858,13 @@ spec:
     # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
     - name: injector_takenNames
       expression: |-
-        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-        variables.pod.spec.?volumes.orValue([])
-          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
-          .map(volume, volume.?name.orValue(''))
-          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
-          .map(name, 'volume ' + name)
+        variables.containers.map(c, c.name.matches('^kubernetes-vault(-sidecar)?$'), 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([]).filter(volume, has(volume.name) && volume.name.startsWith('kubernetes-vault'))
+          .filter(volume, volume.name.matches('^kubernetes-vault-(annotations|templates|login|state)$') ||
+            (volume.name == 'kubernetes-vault' && volume.?emptyDir.?medium.orValue('') != 'Memory') ||
+            (volume.name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (volume.name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(volume, 'volume ' + volume.name)
     - name: injector_osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
@@ -848,10 +879,11 @@ spec:
         variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.injector_listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.injector_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.injector_folder, variables.injector_folder + '/']))
+        [[variables.injector_folder, variables.injector_folder + '/']].map(paths,
+          variables.injector_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in paths)))[0]
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount, or choose another directory') +
-        variables.containers
-          .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.injector_port))
+        (variables.injector_port in variables.injector_takenPorts ? variables.containers : [])
+          .filter(c, c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.injector_port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.injector_port) +
             ': choose another one with pod.boostport.com/vault-init-port')
     - name: injector_problems
@@ -902,7 +934,7 @@ spec:
     # IGNORED ANNOTATIONS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
     - name: misspelt
       expression: |-
-        variables.annotations.map(key, string(key)).filter(key,
+        variables.annotations.filter(key,
           !(key in [
             'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
             'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
@@ -918,6 +950,7 @@ spec:
           ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+          .map(key, string(key))
     # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
     - name: spellingHints
       expression: |-
@@ -939,15 +972,19 @@ spec:
         size(variables.misspelt) == 0 ? [] : variables.typos.map(typo, typo.key + ' is unknown: ' + (typo.nearest != ''
           ? 'the nearest name is pod.boostport.com/vault-' + typo.nearest
           : 'use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
-    # The variables of our init container, if a policy or `inject` has added it and found no problem.
-    - name: injectedEnv
+    # Our init container, if a policy or `inject` has added it and found no problem. Then its variables, and their names.
+    - name: injected
       expression: |-
         variables.containers.filter(c, c.name == 'kubernetes-vault' && c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
           ['VAULT_APPROLE', 'VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN'].exists(name, name in c.env) &&
           !('INJECTION_PROBLEMS' in c.env) &&
-          c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
+          c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault'))
+    - name: injectedEnv
+      expression: variables.injected.map(c, c.spec.env).flatten()
+    - name: injectedNames
+      expression: variables.injected.map(c, c.env).flatten()
     - name: isInjected
-      expression: size(variables.injectedEnv) > 0
+      expression: size(variables.injected) > 0
     # The annotations that our container needs. It also has a file for vault-refresh-at, which may stay empty.
     - name: projectedAnnotations
       expression: |-
@@ -966,14 +1003,15 @@ spec:
           variables.role.matches(r'^[\w.-]+$') && !variables.injectedEnv.exists(one,
             one.name in ['VAULT_APPROLE', 'VAULT_ROLE'] && one.?value.orValue('') == variables.role)
             ? ('approle' in variables.ourAnnotations ? 'vault-approle' : 'vault-role') : '',
-          variables.injectedEnv.filter(one, one.name == 'APP_FOLDER').map(one, one.?value.orValue('')).join('') !=
+          ('APP_FOLDER' in variables.injectedNames
+            ? variables.injectedEnv.map(one, one.name == 'APP_FOLDER', one.?value.orValue('')).join('') : '') !=
             ('folder' in variables.ourAnnotations ? variables.folder : '') ? 'vault-folder' : '',
-          ('templates' in variables.ourAnnotations) != variables.injectedEnv.exists(one, one.name == 'TEMPLATES_PATH') ? 'vault-templates' : '',
+          ('templates' in variables.ourAnnotations) != ('TEMPLATES_PATH' in variables.injectedNames) ? 'vault-templates' : '',
           variables.injectedApps.exists(c, variables.envNames.exists(name, !(name in c.env))) ? 'vault-env' : '',
           size(variables.lines.secrets) > 0 && !('pod.boostport.com/vault-secrets' in variables.projectedAnnotations) ? 'vault-secrets' : '',
-          variables.restartsOnChange != variables.injectedEnv.exists(one, one.name == 'RESTART_CONTAINERS') ||
-            variables.rollsOutOnChange != variables.injectedEnv.exists(one, one.name == 'REPORT_VERSIONS') ? 'vault-on-change' : '',
-          'renew' in variables.ourAnnotations && variables.isSidecar != variables.injectedEnv.exists(one, one.name in ['KEEP_RENEWING', 'STATE_PATH'])
+          variables.restartsOnChange != ('RESTART_CONTAINERS' in variables.injectedNames) ||
+            variables.rollsOutOnChange != ('REPORT_VERSIONS' in variables.injectedNames) ? 'vault-on-change' : '',
+          'renew' in variables.ourAnnotations && variables.isSidecar != ['KEEP_RENEWING', 'STATE_PATH'].exists(name, name in variables.injectedNames)
             ? 'vault-renew' : '',
           variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
             ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
@@ -992,8 +1030,7 @@ spec:
             'give it another name, and see docs/how-to/real-secrets.md')
     - name: unservedSecrets
       expression: |-
-        variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
-          .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))
+        variables.virtualSecrets.filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))
     # This is about the first of those Secrets, so it may be read only if there is one.
     - name: whyUnserved
       expression: |-
@@ -1014,7 +1051,7 @@ spec:
         variables.pullSecretsFromVault +
         (size(variables.unservedSecrets) == 0 || variables.hasFailedInjection ? []
           : ['the Secret ' + variables.unservedSecrets[0] + ' is not served from Vault: ' + variables.whyUnserved]) +
-        variables.unusedDefinitions
+        (size(variables.definedSecrets) == 0 ? [] : variables.unusedDefinitions)
 
     # Why the pod's request as a whole has no effect.
     - name: leftToInjector
@@ -1073,15 +1110,18 @@ spec:
             : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
             : variables.refresh != variables.ourAnnotations.refresh
               ? ['vault-refresh is raised to ' + variables.minRefresh + ', the minimum interval that this cluster allows'] : [])
+    # This is a map, because searching a list for each of several thousand entries would exceed CEL's cost limit.
+    - name: envNameSet
+      expression: 'variables.envNames.transformMapEntry(i, name, {string(name): true})'
     # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file,
     # or has lost its source, which the policy kubernetes-vault-repair may yet put back.
     - name: shadowedVariables
       expression: |-
-        variables.injectedApps.filter(c, size(variables.envNames) > 0 && (variables.asksUs || variables.isInjected)).map(c,
-          c.env.transformList(i, name,
+        size(variables.envNames) == 0 || !(variables.asksUs || variables.isInjected) ? []
+        : variables.injectedApps.map(c,
+          c.env.transformList(i, name, !(name in variables.envNameSet) ||
             [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.hasValue() &&
-              (size(c.spec.env[at].valueFrom) == 0 ? c.env[at] : c.spec.env[at].valueFrom.?fileKeyRef.?key.orValue('')) == name) ||
-              !(name in variables.envNames) ? []
+              (size(c.spec.env[at].valueFrom) == 0 ? c.env[at] : c.spec.env[at].valueFrom.?fileKeyRef.?key.orValue('')) == name) ? []
             : ['the container ' + c.name + ' sets ' + name + ' in its own env, which overrides the secret' +
               (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
                 ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
@@ -1090,12 +1130,13 @@ spec:
     # and the ConfigMap may have other keys, so this is no error.
     - name: templateVolumes
       expression: |-
-        variables.pod.spec.?volumes.orValue([]).filter(v, 'templates' in variables.ourAnnotations &&
+        variables.pod.spec.?volumes.orValue([]).filter(v,
           ([dyn(v)] + v.?projected.?sources.orValue([]).map(s, dyn(s))).exists(s, s.?configMap.?name.orValue('') == variables.ourAnnotations.templates))
           .map(v, v.?name.orValue(''))
     - name: mountedTemplates
       expression: |-
-        variables.injectedApps.filter(c, variables.asksUs || variables.isInjected).map(c,
+        !('templates' in variables.ourAnnotations) || size(variables.templateVolumes) == 0 ? []
+        : variables.injectedApps.filter(c, variables.asksUs || variables.isInjected).map(c,
           c.spec.?volumeMounts.orValue([]).filter(mount, mount.?name.orValue('') in variables.templateVolumes).map(mount,
             'the container ' + c.name + ' mounts the ConfigMap ' + variables.ourAnnotations.templates + ' at ' + string(mount.?mountPath.orValue('')) +
             ', where it reads the text of the templates instead of the secrets: remove that mount, and read the files in ' + variables.folder +
@@ -1106,13 +1147,15 @@ spec:
       expression: |-
         variables.isInjected ? variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
         : variables.agentAnnotations && variables.injector_asksAgent && size(variables.injector_unsupported + variables.injector_problems) == 0
+    - name: guardedFiles
+      expression: 'variables.servesAgent ? variables.injector_privateFiles : variables.privateFiles'
     - name: access
       expression: |-
         variables.servesAgent
-        ? {'files': dyn(variables.injector_privateFiles), 'readers': dyn(variables.injector_readers),
+        ? {'readers': dyn(variables.injector_readers),
           'runAsUser': dyn(variables.injector_runAsUser), 'runAsGroup': dyn(variables.injector_runAsGroup),
           'fixedIds': dyn(variables.injector_fixedIds), 'seesSidecar': dyn(variables.injector_seesSidecar)}
-        : {'files': dyn(variables.privateFiles), 'readers': dyn(variables.asksUs || variables.isInjected ? variables.readers : []),
+        : {'readers': dyn(variables.asksUs || variables.isInjected ? variables.readers : []),
           'runAsUser': dyn(variables.runAsUser), 'runAsGroup': dyn(variables.runAsGroup),
           'fixedIds': dyn(variables.fixedIds), 'seesSidecar': dyn(variables.seesSidecar)}
     # The user and group of the files: those of the container that the pod has, or will get.
@@ -1137,8 +1180,9 @@ spec:
     # Each such container, with the files that it can't read.
     - name: lockedOut
       expression: |-
-        variables.appReaders.filter(c, c.user != variables.owner.runAsUser && !(c.user < 0 && 'runAsUser' in variables.assumedIds))
-          .map(c, {'name': dyn(c.name), 'user': dyn(c.user), 'files': dyn(variables.access.files.filter(file,
+        size(variables.guardedFiles) == 0 ? []
+        : variables.appReaders.filter(c, c.user != variables.owner.runAsUser && !(c.user < 0 && 'runAsUser' in variables.assumedIds))
+          .map(c, {'name': dyn(c.name), 'user': dyn(c.user), 'files': dyn(variables.guardedFiles.filter(file,
             !file.mode.matches('[4-7].$') ||
             !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
           .filter(c, size(c.files) > 0)
@@ -1146,8 +1190,9 @@ spec:
     # After the mutation, only our container's description has them.
     - name: ignoredOwners
       expression: |-
-        (variables.namedOwners.filter(user, variables.asksUs).map(user, string(user)) +
-          variables.injectedEnv.filter(one, one.name == 'SECRET_REFERENCES').map(one, one.?value.orValue('')).join('')
+        (variables.asksUs && variables.hasReferences ? variables.namedOwners.map(user, string(user))
+          : !('SECRET_REFERENCES' in variables.injectedNames) ? []
+          : variables.injectedEnv.map(one, one.name == 'SECRET_REFERENCES', one.?value.orValue('')).join('')
             .findAll('"owner":[1-9][0-9]*', 1000).map(found, found.substring(size('"owner":'))))
           .filter(user, user != string(variables.owner.runAsUser))
     # An fsGroup always helps. So does the owner's user, but that is bad advice if it is root, or the app sees the sidecar.

@@ -127,15 +127,13 @@ spec:
     # vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
     - name: ourAnnotations
       expression: |-
-        variables.annotations.map(key, string(key))
-          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
+        variables.annotations.filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
     - name: podOs
       expression: variables.pod.spec.?os.?name.orValue('')
     - name: podSecurityContext
       expression: variables.pod.spec.?securityContext.orValue({})
-    # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
-    # that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
+    # All containers, each with its JSON path and the names of its variables.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
@@ -143,14 +141,21 @@ spec:
           'path': dyn('/spec/' + kind + '/' + string(i)),
           'isInit': dyn(kind == 'initContainers'),
           'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
-          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
-          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-            variables.podSecurityContext.?supplementalGroups.orValue([])),
-          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
-            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
+    # By its path, each container with its user and groups. Here and below, -1 stands for a user or group that the manifest
+    # doesn't set. As root, a container reads any file, unless it drops that capability.
+    - name: identities
+      expression: |-
+        variables.containers.transformMapEntry(i, c, {string(c.path): [c.spec.?securityContext.orValue({})].map(own, {
+          'name': dyn(c.name), 'path': dyn(c.path), 'spec': dyn(c.spec),
+          'user': dyn(own.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([own.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(own.?privileged.orValue(false) ||
+            own.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !own.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))
+        })[0]})
     # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
@@ -187,7 +192,8 @@ spec:
     # The other names that we serve. Each line of vault-as-secret begins with one: `NAME/ = PATH` or `NAME/KEY = PATH#FIELD`.
     - name: definedSecrets
       expression: |-
-        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+        !('as-secret' in variables.ourAnnotations) ? []
+        : ('\n' + variables.ourAnnotations['as-secret']).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
           .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
     # The pod's `secret` and `projected` volumes, both in the form of a projected one. A source of another kind has no name.
     # Kubernetes' default mode is 0644, which is 420 in decimal.
@@ -204,16 +210,20 @@ spec:
             'optional': dyn(s.?optional.orValue(false)),
             'items': dyn(s.?items.orValue([]))}))
         }]).flatten()
-    # The Secrets that the pod's variables and volumes name, and those of them that we serve.
+    # The Secrets that the pod's variables and volumes name, those of them that are meant to be virtual, and those that we serve.
     - name: namedSecrets
       expression: |-
         variables.containers.map(c,
-          c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+          c.spec.?env.orValue([]).map(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef), e.valueFrom.secretKeyRef.?name.orValue('')) +
           c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
-        variables.secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+        variables.pod.spec.?volumes.orValue([]).map(v, has(v.secret) || has(v.projected), has(v.secret) ? [v.secret.?secretName.orValue('')]
+          : v.projected.?sources.orValue([]).map(s, s.?secret.?name.orValue(''))).flatten()
+    - name: virtualSecrets
+      expression: |-
+        [variables.definedSecrets].map(defined, variables.namedSecrets.filter(name, name in defined || name.startsWith('from-vault.')))[0]
     - name: vaultSecrets
       expression: |-
-        variables.namedSecrets.filter(name, name in variables.definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+        variables.fromVault != '' ? variables.virtualSecrets : variables.virtualSecrets.filter(name, name in variables.definedSecrets)
     # No pod gets two init containers, so an app that has moved here with the Vault Agent Injector's annotations keeps those.
     # The Event with which the controllers probe this policy has no spec, and uses an annotation to stand for a reference.
     - name: hasReferences
@@ -227,19 +237,22 @@ spec:
     # The references in `env`, with their positions, and the volumes that have a reference.
     - name: envReferences
       expression: |-
-        variables.containers.filter(c, variables.hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+        !variables.hasReferences ? [] : variables.containers.map(c, c.spec.?env.orValue([]).transformList(i, e,
           !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.vaultSecrets) ? [] : [{
             'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
             'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
             'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
           }]).flatten()).flatten()
     - name: volumeReferences
-      expression: variables.secretVolumes.filter(v, variables.hasReferences && v.sources.exists(s, s.name in variables.vaultSecrets))
+      expression: |-
+        !variables.hasReferences ? [] : variables.secretVolumes.filter(v, v.sources.exists(s, s.name in variables.vaultSecrets))
     # The containers that mount one of those volumes, with the init containers last.
     - name: volumeReaders
       expression: |-
-        (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
+        size(variables.volumeReferences) == 0 ? []
+        : (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
           variables.volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+          .map(c, variables.identities[c.path])
 
     # The description, as JSON: the init container's variable SECRET_REFERENCES. Nothing has validated the pod yet, so every
     # text is quoted, and src/pod/secrets/plan/references.ts checks it.
@@ -305,8 +318,8 @@ spec:
     # The lines of vault-env, vault-secrets and vault-as-secret, without comments. The init container refuses more than 100.
     - name: lines
       expression: |-
-        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key:
-          ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key: !(key in variables.ourAnnotations) ? []
+          : ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
     # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
     # One name over the limit is enough to notice that there are too many.
     - name: writtenEnvNames
@@ -334,7 +347,7 @@ spec:
     # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
     - name: takenPorts
       expression: |-
-        variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+        !variables.isSidecar ? [] : variables.containers.map(c, has(c.spec.ports), c.spec.ports.map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
     # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
@@ -342,7 +355,7 @@ spec:
       expression: |-
         ('init-port' in variables.ourAnnotations
           ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
-          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
+          : !(variables.defaultPort in variables.takenPorts) ? [] : [61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
         )[?0].orValue(variables.defaultPort)
     # The folder in which the apps find their files, without a slash at its end.
     - name: folder
@@ -353,14 +366,16 @@ spec:
     # is the pod's only container.
     - name: meshContainers
       expression: |-
-        variables.containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
-          !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1)).map(c, c.name)
+        variables.containers.map(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+          !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1), c.name)
     - name: chosenContainers
-      expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+      expression: |-
+        size(variables.listedContainers) == 0 ? variables.containers : variables.containers.filter(c, c.name in variables.listedContainers)
     # The apps are the containers that get the secrets. A mesh's containers get only the folder: the mesh may move them
     # before ours, and the kubelet would then wait forever for their variables.
     - name: apps
-      expression: variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
+      expression: |-
+        size(variables.meshContainers) == 0 ? variables.chosenContainers : variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
     # A pod that has nothing but references gets no folder, so that each container sees only what it names.
     - name: appsWithFolder
       expression: |-
@@ -389,18 +404,28 @@ spec:
     - name: formats
       expression: |-
         [
-          {'names': 'renew', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-          {'names': 'on-change', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-          {'names': 'folder', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-          {'names': 'templates', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-          {'names': 'refresh', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-          {'names': 'requests-cpu limits-cpu', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-          {'names': 'requests-memory limits-memory requests-ephemeral-storage limits-ephemeral-storage', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
+          {'names': 'renew', 'text': '"true" or "false"'}, {'names': 'on-change', 'text': '"restart" or "rollout"'},
+          {'names': 'folder', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'names': 'templates', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'names': 'refresh', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'names': 'requests-cpu limits-cpu', 'text': 'an amount of CPU, such as 100m'},
+          {'names': 'requests-memory limits-memory requests-ephemeral-storage limits-ephemeral-storage', 'text': 'a size, such as 128Mi'}
         ]
+    # The regular expressions are written out, because the API server compiles any other again each time that it is used.
+    - name: malformedAnnotations
+      expression: |-
+        variables.ourAnnotations.filter(key,
+          (key in ['renew'] && !variables.ourAnnotations[key].matches('^(true|false)$')) ||
+          (key in ['on-change'] && !variables.ourAnnotations[key].matches('^(restart|rollout)$')) ||
+          (key in ['folder'] && !variables.ourAnnotations[key].matches(r'^(/\.?[\w@+-][\w.@+-]*)+/?$')) ||
+          (key in ['templates'] && !variables.ourAnnotations[key].matches('^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$')) ||
+          (key in ['refresh'] && !variables.ourAnnotations[key].matches(r'^(\d{1,5}[hms]){1,3}$')) ||
+          (key in ['requests-cpu', 'limits-cpu'] && !variables.ourAnnotations[key].matches(r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$')) ||
+          (key in ['requests-memory', 'limits-memory', 'requests-ephemeral-storage', 'limits-ephemeral-storage'] && !variables.ourAnnotations[key].matches(r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$')))
     - name: formatProblems
       expression: |-
-        variables.formats.map(format,
-          variables.ourAnnotations.filter(key, key in format.names.split(' ') && !variables.ourAnnotations[key].matches(format.value)).sort()
+        size(variables.malformedAnnotations) == 0 ? [] : variables.formats.map(format,
+          variables.malformedAnnotations.filter(key, key in format.names.split(' ')).sort()
             .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
     - name: roleIdAdvice
       expression: |-
@@ -409,14 +434,13 @@ spec:
     # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
     - name: takenNames
       expression: |-
-        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-        variables.pod.spec.?volumes.orValue([])
-          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
-          .map(volume, volume.?name.orValue(''))
-          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
-          .map(name, 'volume ' + name)
+        variables.containers.map(c, c.name.matches('^kubernetes-vault(-sidecar)?$'), 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([]).filter(volume, has(volume.name) && volume.name.startsWith('kubernetes-vault'))
+          .filter(volume, volume.name.matches('^kubernetes-vault-(annotations|templates|login|state)$') ||
+            (volume.name == 'kubernetes-vault' && volume.?emptyDir.?medium.orValue('') != 'Memory') ||
+            (volume.name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (volume.name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(volume, 'volume ' + volume.name)
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
@@ -431,10 +455,11 @@ spec:
         variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+        [[variables.folder, variables.folder + '/']].map(paths,
+          variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in paths)))[0]
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another directory') +
-        variables.containers
-          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
+        (variables.port in variables.takenPorts ? variables.containers : [])
+          .filter(c, c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
             ': choose another one with pod.boostport.com/vault-init-port')
     - name: loginProblems
@@ -471,7 +496,7 @@ spec:
     - name: tooManyLines
       expression: |-
         ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.envNames) > 100) ||
-          size(('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
+          (size(variables.lines[key]) == 100 && size(('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s]', 101)) > 100))
           .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
             : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
     # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
@@ -493,7 +518,7 @@ spec:
     # IGNORED ANNOTATIONS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
     - name: misspelt
       expression: |-
-        variables.annotations.map(key, string(key)).filter(key,
+        variables.annotations.filter(key,
           !(key in [
             'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
             'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
@@ -509,6 +534,7 @@ spec:
           ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+          .map(key, string(key))
     # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
     - name: spellingHints
       expression: |-
@@ -896,8 +922,7 @@ spec:
       expression: variables.old_pod.?metadata.?annotations.orValue({})
     - name: old_ourAnnotations
       expression: |-
-        variables.old_annotations.map(key, string(key))
-          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
+        variables.old_annotations.filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.old_annotations[key]).trim()})
     - name: old_podOs
       expression: variables.old_pod.spec.?os.?name.orValue('')
@@ -910,14 +935,19 @@ spec:
           'path': dyn('/spec/' + kind + '/' + string(i)),
           'isInit': dyn(kind == 'initContainers'),
           'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
-          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.old_podSecurityContext.?runAsUser.orValue(-1))),
-          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.old_podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-            variables.old_podSecurityContext.?supplementalGroups.orValue([])),
-          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
-            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
+    - name: old_identities
+      expression: |-
+        variables.old_containers.transformMapEntry(i, c, {string(c.path): [c.spec.?securityContext.orValue({})].map(own, {
+          'name': dyn(c.name), 'path': dyn(c.path), 'spec': dyn(c.spec),
+          'user': dyn(own.?runAsUser.orValue(variables.old_podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([own.?runAsGroup.orValue(variables.old_podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.old_podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(own.?privileged.orValue(false) ||
+            own.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !own.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override']))
+        })[0]})
     - name: old_canInject
       expression: "!('init-container' in variables.old_ourAnnotations || 'kubernetes.io/config.mirror' in variables.old_annotations)"
     - name: old_assignedRole
@@ -934,7 +964,8 @@ spec:
           [{}])[0]
     - name: old_definedSecrets
       expression: |-
-        ('\n' + variables.old_ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+        !('as-secret' in variables.old_ourAnnotations) ? []
+        : ('\n' + variables.old_ourAnnotations['as-secret']).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
           .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
     - name: old_secretVolumes
       expression: |-
@@ -952,12 +983,16 @@ spec:
     - name: old_namedSecrets
       expression: |-
         variables.old_containers.map(c,
-          c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+          c.spec.?env.orValue([]).map(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef), e.valueFrom.secretKeyRef.?name.orValue('')) +
           c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
-        variables.old_secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+        variables.old_pod.spec.?volumes.orValue([]).map(v, has(v.secret) || has(v.projected), has(v.secret) ? [v.secret.?secretName.orValue('')]
+          : v.projected.?sources.orValue([]).map(s, s.?secret.?name.orValue(''))).flatten()
+    - name: old_virtualSecrets
+      expression: |-
+        [variables.old_definedSecrets].map(defined, variables.old_namedSecrets.filter(name, name in defined || name.startsWith('from-vault.')))[0]
     - name: old_vaultSecrets
       expression: |-
-        variables.old_namedSecrets.filter(name, name in variables.old_definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+        variables.fromVault != '' ? variables.old_virtualSecrets : variables.old_virtualSecrets.filter(name, name in variables.old_definedSecrets)
     - name: old_hasReferences
       expression: |-
         request.kind.kind == 'Event'
@@ -967,18 +1002,21 @@ spec:
           dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
     - name: old_envReferences
       expression: |-
-        variables.old_containers.filter(c, variables.old_hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+        !variables.old_hasReferences ? [] : variables.old_containers.map(c, c.spec.?env.orValue([]).transformList(i, e,
           !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.old_vaultSecrets) ? [] : [{
             'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
             'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
             'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
           }]).flatten()).flatten()
     - name: old_volumeReferences
-      expression: variables.old_secretVolumes.filter(v, variables.old_hasReferences && v.sources.exists(s, s.name in variables.old_vaultSecrets))
+      expression: |-
+        !variables.old_hasReferences ? [] : variables.old_secretVolumes.filter(v, v.sources.exists(s, s.name in variables.old_vaultSecrets))
     - name: old_volumeReaders
       expression: |-
-        (variables.old_containers.filter(c, !c.isInit) + variables.old_containers.filter(c, c.isInit)).filter(c,
+        size(variables.old_volumeReferences) == 0 ? []
+        : (variables.old_containers.filter(c, !c.isInit) + variables.old_containers.filter(c, c.isInit)).filter(c,
           variables.old_volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+          .map(c, variables.old_identities[c.path])
     - name: old_referencesJson
       expression: |-
         '{"folder":' + strings.quote(variables.fromVault == '' ? '' : string(dyn(variables.old_assignedRole)[?'folder'].orValue(variables.fromVault))) +
@@ -1032,8 +1070,8 @@ spec:
           ? 'namespace' : 'approle'
     - name: old_lines
       expression: |-
-        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key:
-          ('\n' + variables.old_ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key: !(key in variables.old_ourAnnotations) ? []
+          : ('\n' + variables.old_ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
     - name: old_writtenEnvNames
       expression: |-
         variables.old_lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
@@ -1056,12 +1094,12 @@ spec:
         : variables.old_restartsOnChange || (variables.old_hasSecrets && variables.renew && !variables.old_rollsOutOnChange)
     - name: old_takenPorts
       expression: |-
-        variables.old_containers.filter(c, variables.old_isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+        !variables.old_isSidecar ? [] : variables.old_containers.map(c, has(c.spec.ports), c.spec.ports.map(port, port.?containerPort.orValue(0))).flatten()
     - name: old_port
       expression: |-
         ('init-port' in variables.old_ourAnnotations
           ? variables.old_ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
-          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.old_takenPorts))
+          : !(variables.defaultPort in variables.old_takenPorts) ? [] : [61000, 61001, 61002].filter(port, !(port in variables.old_takenPorts))
         )[?0].orValue(variables.defaultPort)
     - name: old_folder
       expression: variables.old_ourAnnotations[?'folder'].orValue('/var/run/secrets/boostport.com').findAll(r'^.*[^/]', 1).join('')
@@ -1069,12 +1107,14 @@ spec:
       expression: variables.old_ourAnnotations[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
     - name: old_meshContainers
       expression: |-
-        variables.old_containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
-          !(c.name in variables.old_listedContainers) && (c.isInit || size(variables.old_pod.spec.containers) > 1)).map(c, c.name)
+        variables.old_containers.map(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+          !(c.name in variables.old_listedContainers) && (c.isInit || size(variables.old_pod.spec.containers) > 1), c.name)
     - name: old_chosenContainers
-      expression: variables.old_containers.filter(c, size(variables.old_listedContainers) == 0 || c.name in variables.old_listedContainers)
+      expression: |-
+        size(variables.old_listedContainers) == 0 ? variables.old_containers : variables.old_containers.filter(c, c.name in variables.old_listedContainers)
     - name: old_apps
-      expression: variables.old_chosenContainers.filter(c, !(c.name in variables.old_meshContainers))
+      expression: |-
+        size(variables.old_meshContainers) == 0 ? variables.old_chosenContainers : variables.old_chosenContainers.filter(c, !(c.name in variables.old_meshContainers))
     - name: old_appsWithFolder
       expression: |-
         !variables.old_hasReferences || variables.old_hasAnnotatedSecrets || 'approle' in variables.old_ourAnnotations || 'role' in variables.old_ourAnnotations
@@ -1091,21 +1131,30 @@ spec:
             'threshold': dyn([[1, int(probe.?periodSeconds.orValue(10))].max()].map(period,
               [3, int(probe.?failureThreshold.orValue(3)), (15 + period - 1) / period + 1].max())[0])
           })[0])
+    - name: old_malformedAnnotations
+      expression: |-
+        variables.old_ourAnnotations.filter(key,
+          (key in ['renew'] && !variables.old_ourAnnotations[key].matches('^(true|false)$')) ||
+          (key in ['on-change'] && !variables.old_ourAnnotations[key].matches('^(restart|rollout)$')) ||
+          (key in ['folder'] && !variables.old_ourAnnotations[key].matches(r'^(/\.?[\w@+-][\w.@+-]*)+/?$')) ||
+          (key in ['templates'] && !variables.old_ourAnnotations[key].matches('^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$')) ||
+          (key in ['refresh'] && !variables.old_ourAnnotations[key].matches(r'^(\d{1,5}[hms]){1,3}$')) ||
+          (key in ['requests-cpu', 'limits-cpu'] && !variables.old_ourAnnotations[key].matches(r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$')) ||
+          (key in ['requests-memory', 'limits-memory', 'requests-ephemeral-storage', 'limits-ephemeral-storage'] && !variables.old_ourAnnotations[key].matches(r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$')))
     - name: old_formatProblems
       expression: |-
-        variables.formats.map(format,
-          variables.old_ourAnnotations.filter(key, key in format.names.split(' ') && !variables.old_ourAnnotations[key].matches(format.value)).sort()
+        size(variables.old_malformedAnnotations) == 0 ? [] : variables.formats.map(format,
+          variables.old_malformedAnnotations.filter(key, key in format.names.split(' ')).sort()
             .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
     - name: old_takenNames
       expression: |-
-        variables.old_containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-        variables.old_pod.spec.?volumes.orValue([])
-          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
-          .map(volume, volume.?name.orValue(''))
-          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
-          .map(name, 'volume ' + name)
+        variables.old_containers.map(c, c.name.matches('^kubernetes-vault(-sidecar)?$'), 'container ' + c.name) +
+        variables.old_pod.spec.?volumes.orValue([]).filter(volume, has(volume.name) && volume.name.startsWith('kubernetes-vault'))
+          .filter(volume, volume.name.matches('^kubernetes-vault-(annotations|templates|login|state)$') ||
+            (volume.name == 'kubernetes-vault' && volume.?emptyDir.?medium.orValue('') != 'Memory') ||
+            (volume.name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (volume.name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(volume, 'volume ' + volume.name)
     - name: old_osProblems
       expression: |-
         variables.old_podOs != 'windows' && variables.old_pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
@@ -1119,10 +1168,11 @@ spec:
         variables.old_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.old_listedContainers.filter(name, !variables.old_containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.old_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.old_folder, variables.old_folder + '/']))
+        [[variables.old_folder, variables.old_folder + '/']].map(paths,
+          variables.old_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in paths)))[0]
           .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.old_folder + ': remove that mount, or choose another directory') +
-        variables.old_containers
-          .filter(c, variables.old_isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.old_port))
+        (variables.old_port in variables.old_takenPorts ? variables.old_containers : [])
+          .filter(c, c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.old_port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.old_port) +
             ': choose another one with pod.boostport.com/vault-init-port')
     - name: old_loginProblems
@@ -1159,7 +1209,7 @@ spec:
     - name: old_tooManyLines
       expression: |-
         ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.old_envNames) > 100) ||
-          size(('\n' + variables.old_ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
+          (size(variables.old_lines[key]) == 100 && size(('\n' + variables.old_ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s]', 101)) > 100))
           .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
             : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
     - name: old_problems
@@ -1176,7 +1226,7 @@ spec:
       expression: variables.old_injector_agent.filter(key, variables.old_injector_agent[key] in ['true', 'True', 'TRUE', 't', 'T', '1'])
     - name: old_misspelt
       expression: |-
-        variables.old_annotations.map(key, string(key)).filter(key,
+        variables.old_annotations.filter(key,
           !(key in [
             'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
             'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
@@ -1192,6 +1242,7 @@ spec:
           ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.old_annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+          .map(key, string(key))
     - name: old_typos
       expression: |-
         variables.old_misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, {'key': key,

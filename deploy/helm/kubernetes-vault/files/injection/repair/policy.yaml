@@ -46,7 +46,7 @@ spec:
             (containers.exists(c,
               (has(c.env) && c.env.exists(e, has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('').startsWith('from-vault.'))) ||
               (has(c.envFrom) && c.envFrom.exists(e, e.?secretRef.?name.orValue('').startsWith('from-vault.')))) ||
-            volumes.exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
+            volumes.exists(v, (has(v.secret) && v.secret.?secretName.orValue('').startsWith('from-vault.')) ||
               (has(v.projected) && v.projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))))
   # keep fromVault rollouts
   variables:
@@ -115,13 +115,9 @@ spec:
     # vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
     - name: ourAnnotations
       expression: |-
-        variables.annotations.map(key, string(key))
-          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
+        variables.annotations.filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
-    - name: podSecurityContext
-      expression: variables.pod.spec.?securityContext.orValue({})
-    # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
-    # that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
+    # All containers, each with its JSON path and the names of its variables.
     - name: containers
       expression: |-
         ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
@@ -129,12 +125,6 @@ spec:
           'path': dyn('/spec/' + kind + '/' + string(i)),
           'isInit': dyn(kind == 'initContainers'),
           'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
-          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
-          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
-            variables.podSecurityContext.?supplementalGroups.orValue([])),
-          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
-            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
-            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
     # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
@@ -151,8 +141,8 @@ spec:
     # The lines of vault-env, vault-secrets and vault-as-secret, without comments. The init container refuses more than 100.
     - name: lines
       expression: |-
-        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key:
-          ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+        ['env', 'secrets', 'as-secret'].transformMapEntry(i, key, {key: !(key in variables.ourAnnotations) ? []
+          : ('\n' + variables.ourAnnotations[key]).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
     # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
     # One name over the limit is enough to notice that there are too many.
     - name: writtenEnvNames
@@ -171,14 +161,16 @@ spec:
     # is the pod's only container.
     - name: meshContainers
       expression: |-
-        variables.containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
-          !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1)).map(c, c.name)
+        variables.containers.map(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+          !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1), c.name)
     - name: chosenContainers
-      expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+      expression: |-
+        size(variables.listedContainers) == 0 ? variables.containers : variables.containers.filter(c, c.name in variables.listedContainers)
     # The apps are the containers that get the secrets. A mesh's containers get only the folder: the mesh may move them
     # before ours, and the kubelet would then wait forever for their variables.
     - name: apps
-      expression: variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
+      expression: |-
+        size(variables.meshContainers) == 0 ? variables.chosenContainers : variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
     # What the main policy has noted in the init container's variables.
     - name: noted
       expression: |-
@@ -192,6 +184,11 @@ spec:
           {'container': dyn(parts[3]), 'key': dyn(parts[7] + '#' + parts[11]), 'isOptional': dyn(parts[14] == ':true')})
 
     # ---- 3. THE GAPS
+    # Few pods have any, and this question costs much less than the search below.
+    - name: hasGaps
+      expression: |-
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(c,
+          has(c.env) && size(c.env.filter(e, has(e.valueFrom) && size(e.valueFrom) == 0)) > 0)
     - name: damagedContainers
       expression: |-
         variables.containers.map(c, {
@@ -242,7 +239,10 @@ spec:
     - patchType: JSONPatch
       jsonPatch:
         expression: |-
-          variables.repairable.map(c, c.gaps.transformList(i, gap, JSONPatch{op: 'add', path: gap.path + '/fileKeyRef', value:
+          !variables.hasGaps ?
+            // A test that fails is no error. It leaves the pod as it is, and unlike an empty patch, saves decoding the pod again.
+            [JSONPatch{op: 'test', path: '/kind', value: 'unchanged'}]
+          : variables.repairable.map(c, c.gaps.transformList(i, gap, JSONPatch{op: 'add', path: gap.path + '/fileKeyRef', value:
             int(i) < c.firstVirtual
               ? {'volumeName': dyn('kubernetes-vault'), 'path': dyn('.vault-env'), 'key': dyn(gap.name), 'optional': dyn(true)}
               : {'volumeName': dyn('kubernetes-vault-env'), 'path': dyn('env'), 'key': dyn(c.references[int(i) - c.firstVirtual].key), 'optional': dyn(true)}
