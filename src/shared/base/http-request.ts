@@ -5,7 +5,7 @@ import {
   request as httpRequest,
   type IncomingMessage,
 } from 'node:http';
-import { request as httpsRequest, type RequestOptions } from 'node:https';
+import type { RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import type { Clock } from './clock.ts';
 import { followNode } from './other-node.ts';
@@ -50,7 +50,10 @@ export function sendRequest(
   onFailure: (error: unknown) => void,
 ): OpenCall {
   const { url, options, signal, deadlineAt } = call;
-  const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options);
+  // `status` needs no TLS, and would take a fifth longer with an import of it.
+  const send =
+    url.protocol === 'https:' ? process.getBuiltinModule('node:https').request : httpRequest;
+  const request = send(url, options);
   const leaveNode = followNode(request, options.agent || undefined);
   let hasEnded = false;
   const end = (error: unknown) => {

@@ -13,6 +13,12 @@ const REPORT_LOADS = `process.getBuiltinModule('module').registerHooks({
   },
 })`;
 
+function runWith(preload: string, args: readonly string[]) {
+  const flag = `--import=data:text/javascript,${encodeURIComponent(preload)}`;
+  const options = { env: { PATH: '/nonexistent' }, encoding: 'utf8' } as const;
+  return spawnSync(process.execPath, [flag, COMMAND, ...args], options);
+}
+
 /** None of them finds what it needs, so each ends as soon as its code has been loaded. */
 const LIMITS: readonly (readonly [args: string[], kilobytes: number, output: RegExp])[] = [
   [['version'], 160, /^\d+\.\d+/],
@@ -27,11 +33,7 @@ const LIMITS: readonly (readonly [args: string[], kilobytes: number, output: Reg
 
 for (const [args, kilobytes, output] of LIMITS) {
   test(`${args.join(' ').replace(COMMAND, 'FILE')} loads at most ${kilobytes} kB, in few files`, () => {
-    const hook = `--import=data:text/javascript,${encodeURIComponent(REPORT_LOADS)}`;
-    const { stdout, stderr } = spawnSync(process.execPath, [hook, COMMAND, ...args], {
-      env: { PATH: '/nonexistent' },
-      encoding: 'utf8',
-    });
+    const { stdout, stderr } = runWith(REPORT_LOADS, args);
     assert.match(stdout + stderr.replace(/^LOADED .*\n/gm, ''), output);
     const files = stderr.match(/(?<=^LOADED ).*/gm) ?? [];
     const bytes = files.reduce((sum, url) => sum + statSync(new URL(url)).size, 0);
@@ -39,3 +41,10 @@ for (const [args, kilobytes, output] of LIMITS) {
     assert.ok(files.length > 1 && files.length <= 8, files.join('\n'));
   });
 }
+
+test("status doesn't load Node's modules for TLS, which take a quarter of a bare Node's start", () => {
+  const atExit = 'process.on("exit", () => console.log(process.moduleLoadList.join("\\n")))';
+  const { stdout } = runWith(atExit, ['status']);
+  assert.match(stdout, /^NativeModule http$/m);
+  assert.doesNotMatch(stdout, /^NativeModule (tls|crypto)$/m);
+});
