@@ -51,7 +51,7 @@ export class ConflictError extends Error {}
 
 /** The connections and the credentials for a request. */
 export interface ApiAccess {
-  options(): Promise<HttpOptions & { readonly headers: object }>;
+  options(): Promise<HttpOptions>;
   /** The server has refused the credentials. */
   refused?(): void;
 }

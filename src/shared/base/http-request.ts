@@ -4,6 +4,7 @@ import {
   type ClientRequest,
   request as httpRequest,
   type IncomingMessage,
+  type OutgoingHttpHeaders,
 } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
@@ -11,7 +12,8 @@ import type { Clock } from './clock.ts';
 import { followNode } from './other-node.ts';
 import { LateError, timeoutAt } from './timeouts.ts';
 
-export type HttpOptions = Omit<RequestOptions, 'agent' | 'signal'> & {
+export type HttpOptions = Omit<RequestOptions, 'agent' | 'headers' | 'signal'> & {
+  readonly headers?: OutgoingHttpHeaders;
   /** With `false`, the request gets a connection of its own. */
   readonly agent: Agent | false;
 };

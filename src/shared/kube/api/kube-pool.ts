@@ -28,13 +28,7 @@ export class KubePool {
   }
 
   /** How to send a request with these credentials. */
-  optionsFor({
-    server,
-    proxy,
-    tls,
-    token,
-    headers,
-  }: KubeAccess): HttpOptions & { headers: object } {
+  optionsFor({ server, proxy, tls, token, headers }: KubeAccess): HttpOptions {
     const isSecure = server.protocol === 'https:';
     const route = `${server.protocol} ${proxy?.url.reveal()}`;
     const pool = { keepAlive: true, timeout: IDLE_SOCKET_MS, maxFreeSockets: this.#maxIdle };

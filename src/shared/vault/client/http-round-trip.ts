@@ -81,7 +81,7 @@ export function roundTrip(clock: Clock, agents: VaultAgents, call: HttpCall): Pr
   let maybeSent = false;
   return requestText(clock, {
     ...call,
-    options: { method, headers, ...agents.requestOptions(url) },
+    options: { ...agents.requestOptions(url), method, headers },
     maxBytes: maxAnswerMiB * 2 ** 20,
     leavesNode: (response) => call.leavesNode?.(answerOf(response)),
     onResponse: (response) => call.inLargeTurn && holdIfLarge(response, call.inLargeTurn),
