@@ -11,6 +11,7 @@ import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { messageFor } from '../../support/messages.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { forwardTo } from '../../support/servers/forward.ts';
 import { until } from '../../support/until.ts';
 import {
@@ -124,6 +125,15 @@ test('a role that is replaced while the pod waits needs no second push', async (
   await vault.request('DELETE', 'auth/pods/role/shop');
   assert.match(await answerOf(pod.container, await pushFor('shop')), /^exchanged/);
   assert.deepEqual(pod.answered, [LOOKUP, UNWRAP, LOGIN, ...ROLE_ID, LOGIN, READ]);
+});
+
+test('a request that Vault lost while the pod waited is repeated before it times out', async () => {
+  await using proxy = await faultyProxy(vault.addr);
+  proxy.faults.order({ fault: { kind: 'hang' }, times: 1 });
+  await using container = await start({ VAULT_ADDR: proxy.url });
+  await until('the login', () => proxy.calls.length === 1);
+  assert.match(await answerOf(container, await pushFor('shop')), /^exchanged/);
+  assert.ok(!container.says(/Vault is unavailable/));
 });
 
 test('a secret_id that Vault refuses is tried once, because failures lock the role', async () => {

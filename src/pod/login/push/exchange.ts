@@ -104,11 +104,10 @@ async function roleIdFrom(
   secrets: readonly Secret[],
 ): Promise<{ roleId: RoleId; isEarly: boolean }> {
   if (typeof source === 'string') return { roleId: source, isEarly: false };
+  const early = await source.takeEarly();
+  if (early !== undefined) return { roleId: early, isEarly: true };
   const retry = { deadlineAt: stepDeadline(deps, pending), secrets };
-  return await retryUntilDeadline(deps, retry, async (options) => {
-    const early = await source.takeEarly();
-    return { roleId: early ?? (await source.fetch(options)), isEarly: early !== undefined };
-  });
+  return { roleId: await retryUntilDeadline(deps, retry, source.fetch), isEarly: false };
 }
 
 /** Returns a function that logs in with the secret_id. */

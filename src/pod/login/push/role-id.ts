@@ -8,31 +8,36 @@ import type { ServiceAccountLogin } from '../../settings/login-settings.ts';
 import { requestToken } from '../service-account.ts';
 import type { Target } from './target.ts';
 
-/** Gets the role_id of a namespace's AppRole. Both functions throw RetryableVaultError, or InitError if Vault refuses. */
+/** Vault has just answered the push's lookup, so an earlier request that takes longer than this is probably lost. */
+const EARLY_GRACE_MS = 1_000;
+
+/** Gets the role_id of a namespace's AppRole. */
 export interface RoleIdSource {
-  /** Returns the role_id that was read while the pod waited, and does so only once. */
-  takeEarly(): Promise<Secret | undefined> | undefined;
+  /** Returns the role_id that was read while the pod waited, if that has worked, and does so only once. */
+  takeEarly(): Promise<Secret | undefined>;
+  /** @throws RetryableVaultError, or InitError if Vault refuses */
   fetch(options: CallOptions): Promise<Secret>;
 }
 
 /**
- * Makes one attempt at once, which also opens the connection to Vault before the push arrives. A refusal means nothing
- * yet, because the controller may create the role only just before it pushes.
+ * Makes one attempt at once, which also opens the connection to Vault before the push arrives. A failure means nothing
+ * yet, because the controller may create the role only just before it pushes, and the pod's network may not be ready.
  */
 export function startFetchingRoleId(
-  pod: Pick<OwnPod, 'readFile' | 'log'>,
+  pod: Pick<OwnPod, 'readFile' | 'log' | 'clock'>,
   serviceAccountLogin: ServiceAccountLogin,
   target: Target,
   signal: AbortSignal,
 ): RoleIdSource {
+  const { clock } = pod;
   const fetch = fetchRoleId.bind(null, pod, serviceAccountLogin, target);
-  const early = fetch({ signal }).catch((error: unknown) => {
-    if (error instanceof InitError) return undefined;
-    throw error;
-  });
-  early.catch(() => {});
-  const untaken = [early];
-  return { takeEarly: () => untaken.pop(), fetch };
+  const untaken = [fetch({ signal }).catch(() => undefined)];
+  const takeEarly = () =>
+    new Promise<Secret | undefined>((resolve) => {
+      const cancel = clock.callAt(clock.now() + EARLY_GRACE_MS, () => resolve(undefined));
+      void Promise.resolve(untaken.pop()).then(resolve).finally(cancel);
+    });
+  return { takeEarly, fetch };
 }
 
 /**
