@@ -75,6 +75,32 @@ test("an answer of KV version 2 saves the engine's lookup, but a copy of one pro
   assert.deepEqual([fieldsOf(copied), copied.engine?.kvVersion], [copy, 1]);
 });
 
+test('a copy of such an answer proves nothing if it turns off its own duration either', async () => {
+  const copy = { data: V, metadata: { version: 3, created_time: '2026-01-01T00:00:00Z' }, ttl: 0 };
+  await post('old/data/timeless', copy);
+  using pod = await realReader(vault);
+  assert.deepEqual(await pod.fields('old/data/timeless'), copy);
+});
+
+test('a token with limited uses spends none on a guess of the engine', async () => {
+  await post('sys/mounts/nested/data', { type: 'kv', options: { version: '2' } });
+  await store('nested/data/data/app', { data: V });
+  using pod = await realReader(vault, { uses: 1 });
+  assert.deepEqual(await pod.fields('nested/data/app'), V);
+});
+
+test('without lookups, an engine that another answer proves meanwhile is no upgrade', async () => {
+  await using proxy = await faultyProxy(vault.addr);
+  proxy.faults.order({ fault: { kind: 'answer', status: 403 }, url: /ui\/mounts/ });
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
+  proxy.faults.order({ fault: { kind: 'buffer', released }, url: /v1\/secret\/shop/ });
+  using pod = await realReader(vault, { address: proxy.url });
+  const short = pod.fields('secret/shop/app');
+  await until('the read', () => proxy.callsTo('secret/shop/app').length > 0);
+  await pod.fields('secret/data/shop/app').finally(release);
+  assert.deepEqual(await short, V);
+});
+
 test("a secret can have the name of one of KV's own endpoints", async () => {
   using pod = await realReader(vault);
   for (const name of ['config', 'delete/a', 'destroy/a', 'undelete/a', 'metadata/a', 'subkeys/a']) {

@@ -53,9 +53,12 @@ export function secretVersionOf(answer: Exchange): KvVersion | undefined {
   return version === undefined || createdAt === undefined ? undefined : { version, createdAt };
 }
 
-/** A secret of KV version 1 can hold a copy of such an answer, but then comes with a duration. */
+/** A secret of KV version 1 can hold a copy of such an answer, but then has a duration, or a third field that sets it to 0. */
 export function provesKvV2(answer: Exchange): boolean {
-  return secretVersionOf(answer) !== undefined && !answer.json['lease_duration'];
+  const { data, lease_duration: duration } = answer.json;
+  return (
+    secretVersionOf(answer) !== undefined && !duration && Object.keys(fields(data)).length === 2
+  );
 }
 
 /**

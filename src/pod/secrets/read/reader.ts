@@ -239,7 +239,8 @@ export class SecretReader {
       isVaultError(result) || mayHideUpgrade
         ? this.mounts.lookUp(path)
         : this.mounts.find(path, true);
-    const engine = (await lookup) ?? assumed;
+    // Where lookups are blocked, another secret's answer may have proved the engine meanwhile.
+    const engine = (await lookup) ?? this.mounts.cached(path) ?? assumed;
     if (engine?.kvVersion !== assumed?.kvVersion) result = await readFrom(engine);
     if (isVaultError(result)) throw result;
     return result;
@@ -251,7 +252,9 @@ export class SecretReader {
     previous: SecretAnswer | undefined,
     readFrom: (engine: Engine | undefined) => Promise<SecretAnswer | VaultError>,
   ): Promise<[Engine | undefined, SecretAnswer | VaultError]> {
-    const likely = previous || this.mounts.cached(path) ? undefined : likelyEngine(path);
+    // A wrong guess would cost a token with limited uses one of them, and a lookup doesn't.
+    const mayGuess = !previous && !this.mounts.cached(path) && this.access.login.uses === 0;
+    const likely = mayGuess ? likelyEngine(path) : undefined;
     const first = likely && (await readFrom(likely));
     if (likely && first && !isVaultError(first) && provesKvV2(first)) {
       this.mounts.remember(likely);
