@@ -106,6 +106,13 @@ for (const line of [RUN, CHECK]) {
     assert.equal(printed.match(/waiting for Vault's rate limit/g)?.length, 1);
   });
 
+  test(`${command} repeats the reads whose connections a gateway has closed`, async () => {
+    await using proxy = await faultyProxy(vault.addr);
+    proxy.faults.order({ fault: { kind: 'drop' }, url: /secret\/data/, after: 10, times: 20 });
+    const { code, printed } = await start(line, [webWith({ env: variables })], proxy);
+    assert.equal(code, 0, printed);
+  });
+
   test(`${command} starts no more reads once Vault is unavailable`, async () => {
     await using proxy = await faultyProxy(vault.addr);
     const fault = { kind: 'answer', status: 500, body: '{"errors":["internal error"]}' } as const;

@@ -21,6 +21,7 @@ import {
 import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { readCaPath } from './ca-path.ts';
+import { fewerReadsIfTurnedAway } from './fewer-reads.ts';
 import { HeadStart } from './head-start.ts';
 import { HEADERS_EXAMPLE, readHeaders } from './headers.ts';
 import { findServer, type Server } from './server.ts';
@@ -60,8 +61,8 @@ interface LoginOptions {
 }
 
 /**
- * For a command that reads secrets. Its requests wait for a rate limit and for a standby that lags. They are repeated for
- * no other reason, because they may create leases.
+ * For a command that reads secrets. Its requests wait for a rate limit and for a standby that lags. Only reads of KV
+ * secrets are repeated for another reason, because the others may create leases.
  */
 export function beginLogin(deps: VaultDeps, alongside?: Alongside): EarlyLogin {
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
@@ -80,7 +81,8 @@ export function beginLogin(deps: VaultDeps, alongside?: Alongside): EarlyLogin {
     async finish() {
       headStart.release();
       const caller = await login;
-      return { ...caller, access: { ...caller.access, vault: patient(caller.access.vault) } };
+      const vault = patient(caller.access.vault);
+      return { ...caller, access: { ...caller.access, vault, inKvTurn: fewerReadsIfTurnedAway() } };
     },
     [Symbol.dispose]: () => headStart[Symbol.dispose](),
   };
