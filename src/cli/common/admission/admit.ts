@@ -51,16 +51,19 @@ export function admit(
   if (wasInjected) dropEmptyProbes(pod);
   const login = { mount: 'any', audience: 'any' };
   const settings = {
-    login,
-    namespaceRoles: { ...login, loginMount: 'any', folder: layout },
-    fromVault: namespaceFolder(layout, namespace),
-    groups: group ? [{ namespace, name: group.name, folder: group.folder }] : [],
-    roleId: 'any',
+    login: JSON.stringify(login),
+    namespaceRoles: JSON.stringify({ ...login, loginMount: 'any', folder: layout }),
+    fromVault: JSON.stringify(namespaceFolder(layout, namespace)),
+    groups: JSON.stringify(group ? [{ namespace, name: group.name, folder: group.folder }] : []),
+    roleId: "'any'",
   };
-  const first = ([own]: readonly Policy[]) => own ?? { watched: 'true', variables: {} };
+  const configured = ([own]: readonly Policy[]): Policy => ({
+    watched: 'true',
+    variables: { ...own?.variables, ...settings },
+  });
   const app = { ...workload, hasAgentLabel: false };
-  const policy = evaluatePolicy<'ownNative'>(first(policies.native), app, settings);
-  const warnings = evaluatePolicy<'ownWarning'>(first(policies.warning), app, settings);
+  const policy = evaluatePolicy<'ownNative'>(configured(policies.native), app);
+  const warnings = evaluatePolicy<'ownWarning'>(configured(policies.warning), app);
   const environment = {
     ...Object.fromEntries(Object.keys(policy.podFields).map((name) => [name, UNKNOWN])),
     POD_NAMESPACE: namespace,
