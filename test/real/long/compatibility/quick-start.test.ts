@@ -110,7 +110,7 @@ test('once the guide’s rules are added, it serves all pods without a restart, 
   assert.doesNotMatch(controller.printed, /"level":"error".*destroy/);
   assert.doesNotMatch(
     controller.printed,
-    quoting('src/bin/kubernetes-vault.ts', /"level":"error".*/, 'fatal error'),
+    quoting('src/bin/parts/controller.ts', /"level":"error".*/, 'fatal error'),
   );
 });
 

@@ -107,7 +107,7 @@ describe("the controller's token", { concurrency: 3 }, () => {
     for (const [index, what] of rules.entries()) {
       assert.match(wrongs[index] ?? '', what);
     }
-    assert.match(wrongs[4] ?? '', quoting('src/bin/kubernetes-vault.ts', /^/, 'fatal error', /: /));
+    assert.match(wrongs[4] ?? '', quoting('src/bin/parts/controller.ts', /^/, 'fatal error', /: /));
   });
 
   test('S30 the log’s commands create a valid token', async () => {

@@ -93,6 +93,6 @@ test('S40 if raftDir cannot be created, the controller exits with 1, and says wh
 function lastErrorOf({ controller }: FleetMember): string {
   const last = controller.said({ level: 'error' }).at(-1);
   assert.ok(last);
-  assert.match(last.msg, quoting('src/bin/kubernetes-vault.ts', /^/, 'fatal error', /: /));
+  assert.match(last.msg, quoting('src/bin/parts/controller.ts', /^/, 'fatal error', /: /));
   return (last['error'] as { readonly message: string }).message;
 }
