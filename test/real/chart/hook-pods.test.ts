@@ -25,7 +25,7 @@ function probedContainers(objects: readonly KubeObject[]): Record<string, boolea
   return Object.fromEntries(containers.map((one) => [one.name, hasProbe(one)]));
 }
 
-// The upgrade check renders its pods only against a cluster, so upgrade-check.test.ts covers them.
+// The upgrade check renders its pods only against a cluster, so long/deployments covers them.
 test("the containers of both charts pass Kyverno's require-probes", async () => {
   const values = ['--set=global.imageRegistry=registry.example', '--set=secrets.db.from=kv/db'];
   const writer = await helmSucceeds('template', WRITER_CHART, '--kube-version=1.37.0', ...values);

@@ -1,20 +1,20 @@
 /** A second installation, and a move of the controllers. Each test begins with what the one before has left. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RISKS } from '../../src/cli/common/configure/refusal.ts';
-import { examineInjection } from '../../src/cli/doctor/cluster/injection.ts';
-import { systemClock } from '../../src/shared/base/clock.ts';
-import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
-import { createKubeClient } from '../../src/shared/kube/api/kube-client.ts';
-import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
-import { Applier } from '../support/chart/applying.ts';
-import { CHART } from '../support/chart/helm.ts';
-import type { KubeObject } from '../support/chart/rendered-chart.ts';
-import { shared } from '../support/installation/shared.ts';
-import { startControlPlane } from '../support/real/control-plane.ts';
-import { startOpenBao } from '../support/real/openbao.ts';
-import { kvOn } from '../support/setup.ts';
-import { until } from '../support/until.ts';
+import { RISKS } from '../../../../src/cli/common/configure/refusal.ts';
+import { examineInjection } from '../../../../src/cli/doctor/cluster/injection.ts';
+import { systemClock } from '../../../../src/shared/base/clock.ts';
+import { findCredentials } from '../../../../src/shared/kube/api/credentials.ts';
+import { createKubeClient } from '../../../../src/shared/kube/api/kube-client.ts';
+import { PolicyProbe } from '../../../../src/shared/kube/policy-probe.ts';
+import { Applier } from '../../../support/chart/applying.ts';
+import { CHART } from '../../../support/chart/helm.ts';
+import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { startOpenBao } from '../../../support/real/openbao.ts';
+import { kvOn } from '../../../support/setup.ts';
+import { until } from '../../../support/until.ts';
 
 const [plane, vault, devVault] = await Promise.all([
   shared(startControlPlane()),

@@ -1,14 +1,14 @@
 /** Large access files, on Raft storage. `BAO` can name Vault, whose limits differ from OpenBao's. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
-import { terraformSizeWarnings } from '../../../src/cli/common/access/request-size.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { type OpenBao, startOpenBaoPersistent } from '../../support/real/openbao.ts';
-import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
-import { Administrator, kvOn, planFor } from '../../support/setup.ts';
-import { granting } from '../../support/setup-rig.ts';
-import { tokenIssuer } from '../../support/vault/service-accounts.ts';
+import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
+import { terraformSizeWarnings } from '../../../../src/cli/common/access/request-size.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { type OpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
+import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
+import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { granting } from '../../../support/setup-rig.ts';
+import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const issuer = tokenIssuer();
 const [usual, raised] = await Promise.all([

@@ -8,14 +8,14 @@ import {
   objectsOfReleases,
   prepareForChart,
   removeGuards,
-} from '../../support/chart/chart-cluster.ts';
-import { CHART } from '../../support/chart/helm.ts';
-import { type KubeObject, RELEASE, renderedText } from '../../support/chart/rendered-chart.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { objectsIn } from '../../support/real/kube-objects.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
-import { until } from '../../support/until.ts';
+} from '../../../support/chart/chart-cluster.ts';
+import { CHART } from '../../../support/chart/helm.ts';
+import { type KubeObject, RELEASE, renderedText } from '../../../support/chart/rendered-chart.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { objectsIn } from '../../../support/real/kube-objects.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
+import { until } from '../../../support/until.ts';
 
 const IN_NAMESPACE = `/api/v1/namespaces/${RELEASE.namespace}`;
 const DEPLOYMENT = `/apis/apps/v1/namespaces/${RELEASE.namespace}/deployments/kv-kubernetes-vault`;

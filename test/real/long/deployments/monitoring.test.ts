@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listedMetrics } from '../../../tools/docs/metrics.ts';
-import { sharedInstallation } from '../../support/installation/installation.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { promtool, startPrometheus } from '../../support/real/prometheus.ts';
-import { createTestCa } from '../../support/real/test-ca.ts';
+import { listedMetrics } from '../../../../tools/docs/metrics.ts';
+import { sharedInstallation } from '../../../support/installation/installation.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { promtool, startPrometheus } from '../../../support/real/prometheus.ts';
+import { createTestCa } from '../../../support/real/test-ca.ts';
 import {
   ALERTS_TESTS,
   dashboardExpressions,
   monitoringFile,
-} from '../../support/telemetry/monitoring-files.ts';
-import { readSamples } from '../../support/telemetry/read-metrics.ts';
-import { scrape } from '../../support/telemetry/scrape.ts';
-import { until } from '../../support/until.ts';
+} from '../../../support/telemetry/monitoring-files.ts';
+import { readSamples } from '../../../support/telemetry/read-metrics.ts';
+import { scrape } from '../../../support/telemetry/scrape.ts';
+import { until } from '../../../support/until.ts';
 
 const servers = await createTestCa('metrics');
 const clients = await createTestCa('clients');

@@ -4,14 +4,14 @@ import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { copySources } from '../../tools/release/copied-checkout.ts';
-import { blocksIn, commandsIn } from '../support/docs/markdown.ts';
-import { execute } from '../support/execute.ts';
-import { builtProgram } from '../support/installation/programs.ts';
-import { findBinary } from '../support/real/process/binaries.ts';
-import { ScratchFolder } from '../support/real/scratch-folder.ts';
+import { copySources } from '../../../../tools/release/copied-checkout.ts';
+import { blocksIn, commandsIn } from '../../../support/docs/markdown.ts';
+import { execute } from '../../../support/execute.ts';
+import { builtProgram } from '../../../support/installation/programs.ts';
+import { findBinary } from '../../../support/real/process/binaries.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
-const ROOT = join(import.meta.dirname, '../..');
+const ROOT = join(import.meta.dirname, '../../../..');
 const page = readFileSync(join(ROOT, 'docs/how-to/check-in-ci.md'), 'utf8');
 const [manifest = '', workflow = '', download = ''] = blocksIn(page, 'yaml');
 
