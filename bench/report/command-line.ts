@@ -21,8 +21,8 @@ export function commandLine(rows: Rows, measuredAt: (scenario: string) => string
   const head = ['Case', 'Time', 'Baseline’s time', 'Ratio', 'Baseline'];
   return `## The commands and the init container
 
-Vault is 50 ms away. The baseline is Vault Agent with the same secrets, or a bare Node process that only parses the input or sends
-requests. The full report adds small inputs, a nearby Vault, CPU time and round trips.
+Vault is 50 ms away. The baseline is Vault Agent with the same secrets, or a Node process that only prints a line, parses the input,
+sends requests or copies secrets. The full report adds small inputs, a nearby Vault, CPU time and round trips.
 
 ${markdown([head, ...new Map(byCommand).values()])}${measuredAt('commands')}
 

@@ -6,8 +6,8 @@ import { largeCluster } from './large-cluster.ts';
 import { manyPodsIn, ONE_POD, podCosts } from './pod-costs.ts';
 import { cell, markdown, mediansIn, type Rows } from './rows.ts';
 
-/** A figure of the full report: what the summary calls it, its scenario, and its row there. */
-type Headline = readonly [text: string, scenario: string, row: string];
+/** A figure of the full report: what the summary calls it, its scenario, and its row and column there. */
+type Headline = readonly [text: string, scenario: string, row: string, column?: string];
 
 const SPEED: readonly Headline[] = [
   ['Time to serve 1,000 pods that start at once', 'burst1000', 'first status sent → last push'],
@@ -29,6 +29,12 @@ const SPEED: readonly Headline[] = [
   ],
   ['Time that they add to a pod with a secret', 'admission', 'a pod with a secret: added time'],
   ['CPU time that this costs the API server', 'admission', 'a pod with a secret: added CPU'],
+  [
+    'CPU time that the Injector costs the API server and its webhook for such a pod',
+    'admission',
+    'a pod with a secret: added CPU',
+    'Vault Agent Injector',
+  ],
 ];
 
 const FAILOVERS = [
@@ -49,12 +55,13 @@ const CLOSED_POD = 'closed pod';
 export function summary(report: string): string {
   const { head, sections } = partsOf(report);
   const tables = new Map(sections.map((text) => [scenarioOf(text) ?? '', mediansIn(text)]));
-  const figure = (scenario: string, row: string) => cell(tables.get(scenario) ?? [], row);
+  const figure = (scenario: string, row: string, column?: string) =>
+    cell(tables.get(scenario) ?? [], row, column);
   const machine = (row: string) => cell(mediansIn(head), row);
   const origin = head.match(/^>.*/gm) ?? [];
   const measuredAt = (...scenarios: string[]) =>
     head.includes(SEVERAL_RUNS) && scenarios.length > 0 ? commitsOf(scenarios, sections) : '';
-  const speeds = SPEED.map(([text, scenario, row]) => [text, figure(scenario, row)]);
+  const speeds = SPEED.map(([text, ...place]) => [text, figure(...place)]);
   const failovers = FAILOVERS.map(([text, row]) => [
     text,
     figure('failover', row),

@@ -59,7 +59,7 @@ export const commands: Scenario = {
     '`X-Vault-Index`, so `cleanup` [follows each request with another](../src/cli/cleanup/README.md#duration).',
   figures: ROWS.flatMap(figuresOf),
   withoutFloor: true,
-  runSeconds: 150,
+  runSeconds: 220,
   prepareSeconds: 20,
   async prepare() {
     const plane = await startControlPlane();
