@@ -86,7 +86,7 @@ export const CASES: readonly Case[] = [
     prepare: initWithLines,
   },
   {
-    command: 'init container with paths that lack `data/`',
+    command: 'init container with paths that omit `data/`',
     input: ['secrets', 'secret'],
     ...BESIDE_AGENT,
     prepare: (stage, count) =>

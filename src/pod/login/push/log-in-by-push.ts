@@ -41,10 +41,10 @@ const STILL_READING: Answer = {
 export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
   const { log, settings } = pod;
   const { mode, serviceAccountLogin } = settings;
-  // A pod that uses its namespace's role has no VAULT_ROLE_ID, and reads the role_id with its service account.
   const fixed = fixedTarget(pod);
   const ended = new AbortController();
   using _ = { [Symbol.dispose]: () => ended.abort() };
+  // A pod that uses its namespace's role has no VAULT_ROLE_ID, and reads the role_id with its service account.
   const roleId =
     serviceAccountLogin && fixed
       ? startFetchingRoleId(pod, serviceAccountLogin, fixed, ended.signal)
