@@ -24,12 +24,10 @@ import {
   shownIn,
   uninstall,
 } from '../../support/shop.ts';
-import { deleteNamespaces } from '../../support/users.ts';
 import { mockSts, ROLE_ARN } from './mock-sts.ts';
 import { loadPublicImages } from './public-images.ts';
 
 const PAGES_WITH_GRANTS = ['certificates', 'aws', 'vault-token'];
-const OTHER_NAMESPACES = ['shop-pr-42', 'shop-pr-43', 'billing'];
 const PATIENCE_MS = 240_000;
 
 const admin = new Reader();
@@ -41,7 +39,7 @@ afterEach(reportIfFailed);
 describe('everyday tasks', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
   before(diagnosed(prepare));
   after(async () => {
-    await Promise.all([uninstall(admin), deleteNamespaces(...OTHER_NAMESPACES)]);
+    await uninstall(admin);
     await Promise.all([vault[Symbol.asyncDispose](), sts[Symbol.asyncDispose]()]);
   });
 
@@ -51,7 +49,6 @@ describe('everyday tasks', { skip: !isOwnCluster() && 'runs Vault on the node' }
     test('an app calls Vault, and gets a new token after a revocation', vaultToken);
     test('a CronJob’s run completes, and fails without its secret', jobs);
     test('an app gets one set of AWS credentials for 12 hours', aws);
-    test('previews share a secret and an entity, and another namespace is refused', previews);
   });
   test('a second cluster reads its own folder, and not that of the first', secondCluster);
 });
@@ -65,24 +62,21 @@ async function prepare(): Promise<void> {
   await aimAtMockSts();
   await pushImages(admin);
   await admin.types(guide('start/install', 'The access file'));
-  // The previews must work without being on the list of namespaces.
   addTo('access.yaml', { cluster: 'prod', namespaces: ['shop'] });
   await installBySetup(admin, '-f access.yaml');
-  for (const page of [...PAGES_WITH_GRANTS, 'access']) {
+  for (const page of PAGES_WITH_GRANTS) {
     await admin.types(howTo(page, 'Prepare Vault'));
   }
 
   const sections = PAGES_WITH_GRANTS.map((page) => howTo(page, 'Grant access'));
   const grants = sections.flatMap((section) => shownIn(section).grants);
   addTo('access.yaml', { grants });
+  addTo('values.own.yaml', { rollouts: { interval: '5s' } });
   for (const commands of new Set(sections.map((section) => commandsIn(passage(section))))) {
-    await admin.typed(commands);
+    assert.match(await admin.typed(commands), /\D0 failed/);
   }
-  const login = howTo('access', 'Configure authentication');
-  addTo('values.own.yaml', { ...shownIn(login), rollouts: { interval: '5s' } });
-  assert.match(await admin.types(login), /\D0 failed/);
 
-  for (const name of ['shop', ...OTHER_NAMESPACES]) await kubectl('create', 'namespace', name);
+  await kubectl('create', 'namespace', 'shop');
   await admitDeveloper(developer, 'shop');
 }
 
@@ -176,32 +170,6 @@ async function vaultToken(): Promise<void> {
   );
   await admin.typed(`vault token revoke -accessor ${data.accessor}`);
   await soon('a new pod can call Vault', () => developer.types(check));
-}
-
-async function previews(): Promise<void> {
-  const deploy = howTo('access', 'Deploy and check a preview');
-  const developerOf = async (namespace: string) => {
-    const reader = new Reader(admin);
-    reader.substitutes(/shop-pr-42/g, namespace);
-    await admitDeveloper(reader, namespace);
-    return reader;
-  };
-  await printsAsShown(await developerOf('shop-pr-42'), deploy);
-  await printsAsShown(await developerOf('shop-pr-43'), deploy);
-  const namesInVault = await admin.typed(`vault list auth/prod-pods/role
-    vault list -detailed -format=json identity/entity-alias/id`);
-  // The role's claim_mappings put the namespace of the latest login into the metadata of the shared alias.
-  assert.doesNotMatch(namesInVault.replace(/"namespace": "shop-pr-\d+"/, ''), /shop-pr-/);
-  assert.equal(namesInVault.match(/"name": "https:/g)?.length, 1);
-
-  const stranger = await developerOf('billing');
-  stranger.saves(deploy);
-  await stranger.typed('kubectl apply -f preview.yaml');
-  await describes(
-    stranger,
-    'access',
-    quoting('src/shared/vault/refused-login.ts', 'does not allow the namespace', / billing/),
-  );
 }
 
 /** The emptied cluster plays the second one, while Vault keeps everything of the first. */

@@ -20,6 +20,10 @@ function passagesIn(source: string): Record<string, string | undefined>[] {
   const functions = found(source, String.raw`(?<name>\w+) = \(heading: string\) =>[^;]*?${PAGE}`);
   return [
     ...after(`${PAGE},`),
+    ...after(String.raw`howTo\('(?<name>[\w-]+)',`).map(({ name, heading }) => ({
+      page: `how-to/${name}`,
+      heading,
+    })),
     ...[...constants, ...functions].flatMap(({ name, page }) =>
       after(`\\b${name}[,(]`).map(({ heading }) => ({ page, heading })),
     ),
