@@ -280,10 +280,12 @@ function addCompletion(program: Command, choose: Choose): void {
 }
 
 const COMPLETION_NOTES = `
+Add your shell's line to its startup file (~/.bashrc, ~/.zshrc or ~/.config/fish/config.fish).
+
 Examples:
-  eval "$(kubernetes-vault completion bash)"   # in ~/.bashrc
-  eval "$(kubernetes-vault completion zsh)"    # in ~/.zshrc
-  kubernetes-vault completion fish | source    # in ~/.config/fish/config.fish`;
+  eval "$(kubernetes-vault completion bash)"
+  eval "$(kubernetes-vault completion zsh)"
+  kubernetes-vault completion fish | source`;
 
 function parseRoles(text: string, before: readonly string[] = []): readonly string[] {
   const role = parseRoleName(text);
