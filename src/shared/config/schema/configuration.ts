@@ -220,14 +220,12 @@ const AUTHORIZATION = group(
 const GRANTED_PATHS = {
   read: key(z._default(list(grantedPath, 'secret/shared/mail'), []), {
     title: 'list of paths',
-    description:
-      'The paths to which those namespaces have read access, without `data/`. A trailing `/*` matches a whole folder.',
+    description: 'Paths with read access, without `data/`. A trailing `/*` matches a whole folder.',
     example: '[secret/shared/mail]',
   }),
   write: key(z._default(list(grantedPath, 'pki/issue/shop'), []), {
     title: 'list of paths',
-    description:
-      'The paths to which those namespaces can send requests with arguments, for example to issue a certificate.',
+    description: 'Paths that accept arguments, for example to issue a certificate.',
     example: '[pki/issue/shop]',
   }),
 };
@@ -248,10 +246,10 @@ const GRANT = section('', {
 });
 
 const GROUP = section('', {
-  name: key(kubernetesName, { description: 'Its role is `group_NAME`.', example: 'previews' }),
+  name: key(kubernetesName, { description: "The group's name.", example: 'previews' }),
   namespaces: key(list(nameOrPrefix, '"pr-*"', { atLeast: 1 }), {
     title: 'list of names',
-    description: "The group's namespaces. A trailing `*` matches any rest.",
+    description: "The group's namespaces, as names or as patterns with a trailing `*`.",
     example: '["pr-*"]',
   }),
   folder: key(vaultPath, {
@@ -303,7 +301,7 @@ const NAMESPACE_ROLES = group(
     }),
     managedBy: withDefault(word(['script', 'terraform']), 'script', {
       description:
-        'What configures Vault. `script` stands for `apply` and for the script of `setup`. This determines which remedies the messages suggest.',
+        'What configures Vault, so that messages suggest the right remedy. `script` includes `apply`.',
       example: 'terraform',
     }),
     reversePort: withDefault(portOrOff, DEFAULT_REVERSE_PORT, {
@@ -334,11 +332,11 @@ const ROLLOUTS = section('Rolls out workloads with `vault-on-change: rollout`.',
   }),
   maxChecksPerSecond: withDefault(countUpTo1000, 60, {
     description:
-      "The maximum rate at which the leader checks secrets and leases. Up to this limit, the rate is the number of paths divided by `interval`, but at least 9 per second. Each check appears in Vault's audit log.",
+      "The maximum rate at which the leader checks secrets and leases. Each check appears in Vault's audit log.",
   }),
   maxConcurrent: withDefault(countUpTo1000, 5, {
     description:
-      'The maximum number of workloads that are updated at once for one change. Concurrency rises above five only after healthy rollouts in three namespaces.',
+      'The maximum number of workloads that are updated at once for one change. Each change begins with at most five.',
   }),
   minLifetime: withDefault(durationOfAtLeast(30), '59m', {
     description:
@@ -441,13 +439,13 @@ const STATUS = section('', {
 
 const HEALING = section('', {
   enabled: toggle(
-    'Replaces pods that the admission policy has missed, pods that are stuck with an earlier init image or Vault address, pods whose lease or certificate would expire before a rollout rotates it, and failed pods that block their StatefulSet from rolling out a corrected value. Requires the permission and the guard that the chart installs.',
+    'Deletes pods that can get valid secrets only by being replaced. Requires the permission and the guard that the chart installs.',
   ),
 });
 
 const REAL_SECRETS = section('', {
   enabled: toggle(
-    "Follows the cluster's writer of real Secrets, in the controllers' namespace. Requires the permissions to list and watch pods, and to list Deployments, there. The chart sets it when it installs that writer.",
+    "Monitors the cluster's writer of real Secrets, for rollouts and alerts. The chart sets this when it installs that writer.",
   ),
 });
 
