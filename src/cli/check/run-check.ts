@@ -4,7 +4,7 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { text } from '../../shared/base/json.ts';
 import { checkChoice } from '../../shared/kube/api/check-choice.ts';
 import { choiceIn, withChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { beginLogin, type Caller, type VaultDeps } from '../common/caller/login.ts';
+import { type Caller, logInToRead, type VaultDeps } from '../common/caller/login.ts';
 import { readInputs } from '../common/inputs/all-inputs.ts';
 import { type Input, namespaceOf, withAnyAccessFile } from '../common/inputs/inputs.ts';
 import { releaseOf } from '../common/inputs/operands.ts';
@@ -59,10 +59,8 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     // The access file takes precedence, because it may have a change that is not applied yet.
     const policies =
       stated.vault && stated.permissions === undefined ? new PolicyList() : undefined;
-    using login = stated.vault ? beginLogin(deps, policies?.request) : undefined;
-    await login?.advance();
     const inputs = await readInputs(stated, deps.variables, supervision);
-    using caller = await login?.finish();
+    using caller = stated.vault ? await logInToRead(deps, policies?.request) : undefined;
     const command =
       caller && policies
         ? await withPermissions(stated, inputs.renderings, caller, policies)

@@ -1,7 +1,7 @@
 /** Implements `kubernetes-vault run`: runs a command with the variables and files of a workload's container. */
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
-import { beginLogin, type Caller, type VaultDeps } from '../common/caller/login.ts';
+import { type Caller, logInToRead, type VaultDeps } from '../common/caller/login.ts';
 import { type Input, namespaceOf, readInput, withAnyAccessFile } from '../common/inputs/inputs.ts';
 import { type Operands, pathsOf, releaseOf, separateChart } from '../common/inputs/operands.ts';
 import { isFile, isFolder } from '../common/inputs/paths.ts';
@@ -45,15 +45,12 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
   const say = (line: string) => deps.complain(`kubernetes-vault: ${printable(line)}\n`);
   const namespace = namespaceOf(command, deps.variables);
   const parts = separateChart({ ...command, namespace });
-  using login = beginLogin(deps);
-  await login.advance();
   let objects: readonly ManifestObject[] = [];
   for (const part of parts) {
     const rendering = await readInput(part, deps.variables);
     if (rendering.failure) throw new InputError(rendering.failure);
     objects = objects.concat(rendering.objects);
   }
-  await login.advance();
   const args = repeatable(deps.args, deps.variables);
   const app = chooseApp(objects, { ...command, namespace }, { args, paths: pathsIn(parts) });
   say(`${app.title}, container ${app.container.name}, from ${app.source}`);
@@ -65,7 +62,7 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
 
   // These are undone in reverse: the files first, then the leases, and only then can a signal end this process.
   await using atEnd = new AsyncDisposableStack();
-  const caller = atEnd.use(await login.finish());
+  const caller = atEnd.use(await logInToRead(deps));
   const supervisor = atEnd.use(new Supervisor());
   const folder = folderIn(command, namespace);
   const reader = atEnd.use(new GuardedReader({ caller, consent: command, folder, say }));

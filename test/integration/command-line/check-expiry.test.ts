@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tryVault } from '../../../src/cli/check/try-vault.ts';
-import { beginLogin } from '../../../src/cli/common/caller/login.ts';
+import { logInToRead } from '../../../src/cli/common/caller/login.ts';
 import { type Finding, mistake } from '../../../src/cli/common/lint/finding.ts';
 import { checkWorkloads } from '../../../src/cli/common/lint/workloads.ts';
 import type { ManifestObject } from '../../../src/cli/common/manifests/shapes.ts';
@@ -34,12 +34,12 @@ async function check(
     findings: earlier,
   }));
   const variables = { VAULT_ADDR: vault.addr, VAULT_TOKEN: token };
-  using caller = await beginLogin({
+  using caller = await logInToRead({
     variables,
     readFile: readTextSync,
     clock: systemClock,
     complain() {},
-  }).finish();
+  });
   const tried = await tryVault(workloads, [], caller);
   return tried.workloads
     .flatMap(({ findings }) => findings)

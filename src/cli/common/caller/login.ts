@@ -22,7 +22,6 @@ import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { readCaPath } from './ca-path.ts';
 import { fewerReadsIfTurnedAway } from './fewer-reads.ts';
-import { HeadStart } from './head-start.ts';
 import { HEADERS_EXAMPLE, readHeaders } from './headers.ts';
 import { findServer, type Server } from './server.ts';
 import { storedTokens, type TokenSource, tokenIn } from './token-sources.ts';
@@ -44,48 +43,31 @@ export interface Caller extends Disposable {
 
 type Connection = Omit<Caller['access'], 'login'>;
 
-/** A login whose first request is under way. It prints nothing and starts no token helper until `finish` is called. */
-export interface EarlyLogin extends Disposable, Pick<HeadStart, 'advance'> {
-  /** @throws InputError */
-  finish(): Promise<Caller>;
-}
-
 /** Sends further requests beside the one that tries a token. Its last call is with the token that Vault accepts. */
 export type Alongside = (vault: VaultClient, token: Secret) => void;
 
 interface LoginOptions {
   /** Wraps the client for the first request, which a standby rejects until it knows a new token. */
   readonly patient: (vault: VaultClient) => VaultClient;
-  readonly headStart?: HeadStart;
   readonly alongside?: Alongside | undefined;
 }
 
 /**
  * For a command that reads secrets. Its requests wait for a rate limit and for a standby that lags. Only reads of KV
  * secrets are repeated for another reason, because the others may create leases.
+ * @throws InputError
  */
-export function beginLogin(deps: VaultDeps, alongside?: Alongside): EarlyLogin {
+export async function logInToRead(deps: VaultDeps, alongside?: Alongside): Promise<Caller> {
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
   const waitForLimit = rateLimitQueue('Vault', deps.clock, progress, 'each');
-  const headStart = new HeadStart(deps.clock);
   const patient = (vault: VaultClient): VaultClient => ({
     send: (request, options) =>
       waitForLimit(() => waitForStandby(deps.clock, () => vault.send(request, options))),
     close: () => vault.close(),
   });
-  const login = logIn(deps, { patient, headStart, alongside });
-  // A mistake in the input is reported first.
-  login.catch(() => {});
-  return {
-    advance: () => headStart.advance(),
-    async finish() {
-      headStart.release();
-      const caller = await login;
-      const vault = patient(caller.access.vault);
-      return { ...caller, access: { ...caller.access, vault, inKvTurn: fewerReadsIfTurnedAway() } };
-    },
-    [Symbol.dispose]: () => headStart[Symbol.dispose](),
-  };
+  const caller = await logIn(deps, { patient, alongside });
+  const vault = patient(caller.access.vault);
+  return { ...caller, access: { ...caller.access, vault, inKvTurn: fewerReadsIfTurnedAway() } };
 }
 
 /**
@@ -105,7 +87,7 @@ async function logIn(deps: VaultDeps, options: LoginOptions): Promise<Caller> {
   const connection = connect(deps, server);
   const close = () => connection.vault.close();
   try {
-    const vault = options.patient(options.headStart?.holding(connection.vault) ?? connection.vault);
+    const vault = options.patient(connection.vault);
     const { token, visibleMounts } = await findToken(vault, deps, server, options);
     // For a token with limited uses, the reader doesn't search for Vault namespaces below a mount that is denied.
     const login = {
@@ -128,7 +110,7 @@ async function findToken(
   vault: VaultClient,
   { variables, readFile, complain }: VaultDeps,
   server: Server,
-  { headStart, alongside }: LoginOptions,
+  { alongside }: LoginOptions,
 ): Promise<{ token: Secret; visibleMounts: Fields }> {
   const [variable, given] = [server.nameOf('TOKEN'), server.get('TOKEN')];
   const sources: TokenSource[] = given
@@ -136,7 +118,6 @@ async function findToken(
     : storedTokens(variables, readFile);
   const problems: string[] = [];
   for (const source of sources) {
-    if (source.mayPrompt) await headStart?.needed;
     const token = await source.read();
     if (typeof token === 'string') {
       problems.push(`${source.name} ${token}`);

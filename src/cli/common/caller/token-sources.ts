@@ -13,8 +13,6 @@ import { whyUnreadable } from '../../../shared/config/unreadable.ts';
 export interface TokenSource {
   /** For messages, such as `the token helper /usr/local/bin/keychain`. */
   readonly name: string;
-  /** Whether reading can ask the user for something, such as a keychain's password. */
-  readonly mayPrompt?: true;
   /** Returns the token, or the reason why there is none as a phrase that follows the name. */
   read(): Promise<Secret | string>;
 }
@@ -34,11 +32,7 @@ export function storedTokens(variables: Environment, readFile: ReadFile): TokenS
       readFile,
     );
     return path
-      ? {
-          name: `the token helper ${path}`,
-          mayPrompt: true,
-          read: () => runHelper(path, variables),
-        }
+      ? { name: `the token helper ${path}`, read: () => runHelper(path, variables) }
       : undefined;
   };
   const file = tokenFile(join(home, '.vault-token'), readFile);
