@@ -124,3 +124,15 @@ test('a workload that only follows a real Secret gets no container, and no warni
   const { stdout, stderr } = await inject(policy, web);
   assert.deepEqual([parse(stdout), stderr], [web, '']);
 });
+
+test("a ConfigMap or a service account's token doesn't count as a Secret to follow", async () => {
+  const containers = [{ name: 'app', image: 'app', envFrom: [{ configMapRef: { name: 'db' } }] }];
+  const volumes = [{ name: 'token', projected: { sources: [{ serviceAccountToken: {} }] } }];
+  const warnings = async (spec: object) => {
+    const pod = podAskingFor({ 'on-change': 'rollout' }, spec);
+    return (await inject(policy, workload('Deployment', pod))).stderr;
+  };
+  const ofPlainPod = await warnings({});
+  assert.notEqual(ofPlainPod, '');
+  assert.equal(await warnings({ containers, volumes }), ofPlainPod);
+});

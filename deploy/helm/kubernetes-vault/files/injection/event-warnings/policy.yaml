@@ -853,7 +853,7 @@ spec:
     # A pod that only follows real Secrets needs no container of ours.
     - name: followsRealSecrets
       expression: |-
-        variables.rollsOutOnChange && size(variables.namedSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations) &&
+        variables.rollsOutOnChange && variables.namedSecrets.exists(name, name != '') && !('vault.hashicorp.com/agent-inject' in variables.annotations) &&
         variables.ourAnnotations.all(key, key in ['on-change', 'versions', 'warnings'])
     # The pod is about to be served, asks for nothing, has a warning about a reference already, or has opted out.
     - name: needsNoExplanation
