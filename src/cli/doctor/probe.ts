@@ -265,7 +265,8 @@ export async function examineNodes(
   for (let left = MAX_CONNECTIONS; left > 0 && clock.now() < until && !mustStop?.();) {
     // If another probe that hangs would be the last, all that are left look for a good node together.
     const isLastChance = !good && clock.now() + HTTP_DEADLINE_MS >= until;
-    const length: number = isLastChance ? left : 1;
+    // Once a node has worked, the search for a bad one takes a single round.
+    const length: number = good || isLastChance ? left : 1;
     const nodes = await Promise.all(Array.from({ length }, examine));
     left -= length;
     const usable = nodes.filter(isUsable);

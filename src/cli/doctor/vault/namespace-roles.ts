@@ -71,16 +71,18 @@ async function examineEach(
 ): Promise<Finding[]> {
   const { vault, roles, engines } = deps;
   const { rollouts } = settings;
-  // The trial comes first, because the many requests for the roles can use up the doctor's patience with Vault.
   const trial = { vault, roles, clock: which.clock, minting: credentialOptions(settings) };
   const ownPolicies = readOwnPolicies(vault);
-  const ofRights = await examineRights(trial, engines, ownPolicies);
-  const { finding: ofShapes, policiesByRole } = await examineRoleShapes(vault, roles, which);
-  const [ofLogin, ofRoles, ...others] = await Promise.all([
+  const rights = examineRights(trial, engines, ownPolicies);
+  // The trial comes first, because the many requests for the roles can use up the doctor's patience with Vault.
+  const shapes = rights.then(() => examineRoleShapes(vault, roles, which));
+  const [{ finding: ofShapes, policiesByRole }, ...others] = await Promise.all([
+    shapes,
     examineLoginMount(deps, kube),
-    examineRoleMount(deps, rollouts.leaseMounts, (accessor) =>
-      examineGrants({ ...deps, accessor }, policiesByRole, which),
+    examineRoleMount(deps, rollouts.leaseMounts, async (accessor) =>
+      examineGrants({ ...deps, accessor }, (await shapes).policiesByRole, which),
     ),
+    rights,
     examineMetadataRights({ ...deps, ownPolicies }, rollouts).catch(skipIfGivenUp(ofMetadata)),
     examineLeaseRights({ ...deps, ownPolicies }, rollouts).catch(
       skipIfGivenUp(about('rollouts.leases')),
@@ -90,7 +92,7 @@ async function examineEach(
       : [],
   ]);
   return [
-    ...[ofLogin, ofRoles, ofRights, ...others].flat(),
+    ...others.flat(),
     ...checkRolesAreListed([...policiesByRole.keys()], roles),
     ofShapes,
     ...checkEnginesAreKnown(deps),

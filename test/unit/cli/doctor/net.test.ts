@@ -149,3 +149,17 @@ test('a node whose certificate expires is reported, although others are fine', a
   const [finding] = await examineNodes(examine, virtualClock(), { searches: true });
   assert.equal(finding?.result, 'warning');
 });
+
+test('once a node has worked, the other probes are sent together', async () => {
+  let running = 0;
+  const runningAtStart: number[] = [];
+  const examine = async () => {
+    running += 1;
+    runningAtStart.push(running);
+    await Promise.resolve();
+    running -= 1;
+    return [about('vault.reachable').ok('fine')];
+  };
+  await examineNodes(examine, virtualClock(), { searches: true });
+  assert.deepEqual(runningAtStart, [1, 1, 2, 3, 4, 5, 6, 7]);
+});
