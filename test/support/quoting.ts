@@ -1,5 +1,5 @@
 /**
- * Lets a long test match a message by its words. test/unit/e2e/quotations.test.ts finds each call, and fails when the
+ * Lets a long test match a message by its words. test/unit/docs/quotations.test.ts finds each call, and fails when the
  * source no longer has those words, so a reworded message is noticed by `make test` instead of at night.
  *
  * Prefer a reason, a field or an exit code, then `messageFor` or a constant of the code.

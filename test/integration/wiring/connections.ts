@@ -49,13 +49,11 @@ async function fatalErrorOf(settings: object): Promise<string> {
   return await advanceUntil('the controller gives up', () => failure);
 }
 
-// Proves: openVault vault.tokenFile
 test('the controller uses the token in a file', async () => {
   const tokenFile = home.write('token', await periodicToken(vault, 'in-file'));
   assert.equal((await mintingToken({ tokenFile })).role, 'in-file');
 });
 
-// Proves: vault.skipTokenRoleNameValidation
 test('a token without a role is accepted only on request', async () => {
   const wanted = { policies: ['kubernetes-vault'], period: '1h', no_parent: true };
   const { auth } = await vault.request<KubeObject>('POST', 'auth/token/create', wanted);
@@ -65,7 +63,6 @@ test('a token without a role is accepted only on request', async () => {
   assert.equal(used.accessor, auth.accessor);
 });
 
-// Proves: vault.auth.kubernetes.role vault.auth.kubernetes.mount vault.auth.kubernetes.tokenFile
 test('the controller logs in with a service account', async () => {
   const issuer = await jwtMountOn(vault, 'cluster');
   const claims = { role_type: 'jwt', bound_audiences: 'kubernetes-vault', user_claim: 'sub' };
@@ -75,7 +72,6 @@ test('the controller logs in with a service account', async () => {
   assert.equal((await mintingToken({ auth: { kubernetes } })).path, 'auth/cluster/login');
 });
 
-// Proves: vault.auth.approle.roleId vault.auth.approle.secretIdFile vault.auth.approle.mount
 test('the controller logs in with an AppRole', async () => {
   await vault.request('POST', 'sys/auth/own', { type: 'approle' });
   await vault.request('POST', 'auth/own/role/leaders', { ...ROLE, role_id: 'id' });
@@ -84,7 +80,6 @@ test('the controller logs in with an AppRole', async () => {
   assert.equal((await mintingToken({ auth: { approle } })).path, 'auth/own/login');
 });
 
-// Proves: vault.namespace
 test('the controller works in a Vault namespace, and tells the pods', async (t) => {
   if (!(await vault.hasNamespaces())) return t.skip('this Vault has no namespaces');
   await vault.request('POST', 'sys/namespaces/team');
@@ -103,7 +98,6 @@ test('the controller works in a Vault namespace, and tells the pods', async (t) 
   assert.match(answer, /"sealed":false/);
 });
 
-// Proves: vault.tls.caCert vault.tls.clientCert vault.tls.clientKey
 test("the controller shows its certificate to Vault, and pushes Vault's CA", async () => {
   const { addr, clientCert, clientKey } = vault.strict;
   const tls = { caCert: vault.caFile, clientCert, clientKey };
@@ -113,7 +107,6 @@ test("the controller shows its certificate to Vault, and pushes Vault's CA", asy
   await advanceUntil('status lists them', async () => all.test(await credentialsOf(leader)));
 });
 
-// Proves: registerCertificateMetrics
 test("status and the metrics warn of Vault's CA, until the bundle has its successor", async () => {
   const ca = await createTestCa('root', days(-365, 1));
   const { certPem: cert, keyPem: key } = await ca.issue('vault', ['127.0.0.1'], days(-1, 365));
@@ -149,7 +142,6 @@ test('the client certificate follows its files', async () => {
   );
 });
 
-// Proves: vault.tls.vaultCABackends vault.tls.caSHA256 vault.tls.serverName
 test("the controller fetches Vault's CA, if that has the right fingerprint", async () => {
   const identity = await servers.issue('any', 'vault.test');
   await using front = await faultyProxy(vault.addr, vault.caPem, { tls: identity });
@@ -165,7 +157,6 @@ test("the controller fetches Vault's CA, if that has the right fingerprint", asy
   assert.equal((await pushedPod()).push.vaultCas?.trim(), servers.caPem);
 });
 
-// Proves: serveMetrics prometheus.address prometheus.port
 test('the metrics are served only at their address, and show the state of Vault', async () => {
   await using leader = await localLeader(home);
   await assert.rejects(scrape(`http://127.0.0.2:${home.ports.metrics}/metrics`), /ECONNREFUSED/);
@@ -222,9 +213,7 @@ test('a rate limit shows in the metrics, until a minute after its end', async ()
 });
 
 const METRICS_TLS = {
-  // Proves: prometheus.tls.vaultCertBackend prometheus.tls.vaultCertRole prometheus.tls.vaultCABackends
   Vault: { vaultCertBackend: 'servers', vaultCertRole: 'any', vaultCABackends: ['clients'] },
-  // Proves: prometheus.tls.certFile prometheus.tls.certKey prometheus.tls.caCert
   files: {
     certFile: home.write('tls.crt', ownIdentity.cert),
     certKey: home.write('tls.key', ownIdentity.key),
@@ -251,7 +240,6 @@ for (const [source, tls] of Object.entries(METRICS_TLS)) {
   });
 }
 
-// Proves: podReadiness health.port
 for (const [proxy, url] of [
   [vaultProxy, /token/],
   [kubeProxy, /pods/],

@@ -24,7 +24,6 @@ function lastMint(): KubeObject {
   return JSON.parse(vaultProxy.callsTo(/\/secret-id$/).at(-1)?.body || '{}');
 }
 
-// Proves: createControllerContext createDelivery startReporting serveStatus PodStore status.port vault.addr vault.token
 test('a delivery shows in the log, an Event, the metrics and the status', async () => {
   await using leader = await localLeader(home);
   const { pod, push } = await pushedPod({ name: 'web' });
@@ -46,7 +45,6 @@ test('a delivery shows in the log, an Event, the metrics and the status', async 
   assert.partialDeepStrictEqual((await leader.status()).otherPods?.pods, [{ name: 'web' }]);
 });
 
-// Proves: vault.bindToPodIP vault.wrappingTTL vault.secretIdMetadata
 for (const bindToPodIP of ['secret-id', 'token']) {
   test(`a secret_id gets its metadata and TTL, with the ${bindToPodIP} bound to the pod's address`, async () => {
     const minting = { bindToPodIP, wrappingTTL: '90s', secretIdMetadata: ['namespace', 'pod'] };
@@ -60,8 +58,6 @@ for (const bindToPodIP of ['secret-id', 'token']) {
   });
 }
 
-// Proves: authorization.rules authorization.rules[0].approles authorization.rules[0].namespaces
-// Proves: authorization.rules[0].serviceAccounts authorization.rules[0].hostNetwork
 test('a pod is served only if it matches each field of a rule', async () => {
   const rule = { approles: ['web'], namespaces: ['shop'], serviceAccounts: ['default'] };
   const rules = [rule, { ...rule, serviceAccounts: ['agent'], hostNetwork: true }];
@@ -112,7 +108,6 @@ test('a pod that failed before the controller started is shown with its cause, a
   assert.deepEqual(await list('/api/v1/events?fieldSelector=involvedObject.name=job'), []);
 });
 
-// Proves: watchPods kubernetes.watchNamespace kubernetes.podSelector
 for (const watchNamespace of ['shop', ['team-*', 'shop']]) {
   test(`only the selected pods of ${String(watchNamespace)} are seen`, async () => {
     const kubernetes = { watchNamespace, podSelector: 'vault=yes' };
@@ -133,7 +128,6 @@ test("a pod that doesn't listen is measured, and its Event ends with the doctor'
   assert.equal(await leader.metric('pods_waiting', { reason: 'not-listening' }), 1);
 });
 
-// Proves: namespaceRoles.mount namespaceRoles.policy namespaceRoles.namespaces namespaceRoles.managedBy
 test('a listed namespace gets its role, and another is told how to get one', async () => {
   await vault.request('POST', 'sys/auth/groups', { type: 'approle' });
   const roles = {
@@ -156,7 +150,6 @@ test('a listed namespace gets its role, and another is told how to get one', asy
   assert.match((await leader.status()).waiting.groups[0]?.remedy ?? '', remedy);
 });
 
-// Proves: namespaceRoles.groups namespaceRoles.groups[0].name namespaceRoles.groups[0].namespaces
 test("a group's namespace gets the group's role, although it isn't listed", async () => {
   await vault.request('POST', 'sys/auth/assigned', { type: 'approle' });
   await vault.request('POST', 'auth/assigned/role/group_previews', { token_period: '1h' });
@@ -167,7 +160,6 @@ test("a group's namespace gets the group's role, although it isn't listed", asyn
   assert.equal(push.role, 'group_previews');
 });
 
-// Proves: namespaceRoles.grants[0].serviceAccounts
 test("a denied pod is told if the path is another service account's", async () => {
   const paths = { read: ['kv/private/ledger'], write: [] };
   const grants = [{ namespaces: ['shop'], serviceAccounts: ['ledger'], ...paths }];
@@ -198,7 +190,6 @@ test("the controllers' own namespace gets no role", async () => {
   assert.equal(vaultProxy.callsTo(/teams\/role\/billing/).length, 0);
 });
 
-// Proves: kubeletVersions
 test("a pod with variables is told its kubelet's version, and is reported if it starts on an old one", async () => {
   await using _leader = await localLeader(home);
   const { image, pushes } = exchanging();

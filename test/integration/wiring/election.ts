@@ -71,7 +71,6 @@ async function assertListening(port: number, host = '127.0.0.1'): Promise<void> 
   socket.destroy();
 }
 
-// Proves: kubernetes.service kubernetes.serviceNamespace peerPort
 test('the controllers find each other behind their Service, which names their Lease', async () => {
   await using first = await inPod(FIRST);
   assert.equal(await advanceUntil('it misses the other', () => unfitnessOf(first)), 'nodes');
@@ -98,7 +97,6 @@ test('the controllers find each other behind their Service, which names their Le
   assert.ok(JSON.stringify(leases).includes(`${FIRST.address}:${home.ports.peer}`));
 });
 
-// Proves: startMonitoredElection
 test('a leader without Vault steps aside, and says so', async () => {
   await using first = await inPod(FIRST);
   await using second = await inPod(SECOND, { addr: vault.addr, tls: { caCert: vault.caFile } });
@@ -224,7 +222,6 @@ test('a controller that stops writes its last Events, releases the Lease, and se
 
 const KEY = aGossipKey(1);
 
-// Proves: election raftDir cluster.keyFile cluster.insecure cluster.gossipPort cluster.raftPort
 for (const keys of [
   { keyFile: home.write('keys', KEY.export().toString('base64')) },
   { insecure: true },

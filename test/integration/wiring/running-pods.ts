@@ -89,7 +89,6 @@ function reporting(report: Partial<VersionReport>, ttlSeconds = 60): PodBuilder 
   return ROLLING.annotated('web').withInitRunning().withInitEnded(0, message);
 }
 
-// Proves: createLeader healing.enabled
 test('a missed pod is replaced, but only while Vault works', async () => {
   await using leader = await localLeader(home, { healing: { enabled: true } });
   // The health check still passes, so the idle leader doesn't know of this failure.
@@ -118,7 +117,6 @@ test('a missed pod is not replaced while the watch has missed a change of its wo
   await untilEvent('web', 'VaultPodReplaced');
 });
 
-// Proves: PolicyProbe
 test('a pod with an image that the policy no longer adds is reported and replaced', async () => {
   await using leader = await localLeader(home, { healing: { enabled: true } });
   const { metadata, spec, status } = injectedPod(CANNOT_PULL);
@@ -163,7 +161,6 @@ test('by default, there is no healing, no rollout and no care for tokens', async
   assert.equal((await leader.status()).rollouts, undefined);
 });
 
-// Proves: keepTokensAlive tokens.keepAlive vault.appRoleMount
 for (const mount of ['apps', 'teams']) {
   test(`a token from the mount ${mount} is revoked when its pod is deleted, but not when it loses its label`, async () => {
     await using leader = await localLeader(home, {
@@ -203,7 +200,6 @@ for (const mount of ['apps', 'teams']) {
   });
 }
 
-// Proves: namespaceRoles.groups[0].folder namespaceRoles.groups[0].read namespaceRoles.groups[0].write
 test("a group's folder and paths are polled, instead of the namespace's folder", async () => {
   const paths = { folder: 'kv/group', read: ['kv/read/db'], write: ['kv/write/db'] };
   const groups = [{ name: 'previews', namespaces: ['shop'], ...paths }];
@@ -222,9 +218,6 @@ test("a group's folder and paths are polled, instead of the namespace's folder",
   assert.deepEqual(new Set(polled), new Set(granted));
 });
 
-// Proves: rollouts.enabled rollouts.interval
-// Proves: rollouts.paths rollouts.paths[0].namespaces rollouts.paths[0].prefixes namespaceRoles.folder
-// Proves: namespaceRoles.grants namespaceRoles.grants[0].namespaces namespaceRoles.grants[0].read
 test("a namespace's own secrets are polled at the interval, and a new version starts a rollout", async () => {
   const both = ['shop', 'billing'];
   const paths = both.map((name) => ({ namespaces: [name], prefixes: [`kv/listed/${name}`] }));
@@ -289,7 +282,6 @@ function lacking(names: readonly string[]): PodBuilder {
   });
 }
 
-// Proves: rollouts.maxChecksPerSecond
 test('checks keep to their ceiling, and the metrics and the status show the delay', async () => {
   const rollouts = { enabled: true, interval: '5s', maxChecksPerSecond: 1, paths: SHOP_PATHS };
   await using leader = await localLeader(home, { rollouts });
@@ -303,7 +295,6 @@ test('checks keep to their ceiling, and the metrics and the status show the dela
   assert.partialDeepStrictEqual((await leader.status()).oldestChecks, [{ kind: 'secrets' }]);
 });
 
-// Proves: rollouts.maxConcurrent
 test('a workload beyond the limit of a change waits for its turn', async () => {
   const rollouts = { enabled: true, interval: '5s', maxConcurrent: 1, paths: SHOP_PATHS };
   await using leader = await localLeader(home, { rollouts });
@@ -316,7 +307,6 @@ test('a workload beyond the limit of a change waits for its turn', async () => {
   assert.deepEqual([await started(), (await leader.status()).rollouts?.waitingForTurn], [1, 1]);
 });
 
-// Proves: rollouts.minLifetime
 test('a lost token is reported, and starts a rollout of a pod with a lease', async () => {
   const rollouts = { enabled: true, minLifetime: '20m' };
   await using leader = await localLeader(home, { rollouts, tokens: { keepAlive: true } });
@@ -357,7 +347,6 @@ test('a revoked lease that no rollout rotates is reported with the reason, and i
   assert.equal(await leader.metric('expiring_pods_replaced_total'), 1);
 });
 
-// Proves: rollouts.leaseMounts
 test("in a lease mount, the leader lists only the namespace's own roles, and a revocation starts a rollout", async () => {
   await using _leader = await localLeader(home, {
     rollouts: { enabled: true, interval: '6s', leaseMounts: ['database'] },
@@ -406,7 +395,6 @@ test("the leader's polls tell a sidecar whether a restart would get it a token",
   await advanceUntil('it hears of the recovery', () => told === 'true');
 });
 
-// Proves: registerCheckMetrics
 test("a writer's warning makes the leader ask it at once, and a changed Secret starts a rollout", async () => {
   await using leader = await localLeader(home, { rollouts: { enabled: true } });
   let [polls, changedAt] = [0, 0];
@@ -451,7 +439,6 @@ test("a writer's warning makes the leader ask it at once, and a changed Secret s
   );
 });
 
-// Proves: watchClusterWriter realSecrets.enabled
 test("the cluster's writer starts a rollout, although its namespace isn't watched", async () => {
   const [host, namespace] = ['127.9.7.7', 'kubernetes-vault'];
   const others = Array.from({ length: 20_000 }, (_, at) => [`billing/database-login-${at}`, 0, 0]);
@@ -511,7 +498,6 @@ test("without rollouts, a writer's longest list of failures reaches another name
   );
 });
 
-// Proves: ReverseConnections serveReversePort namespaceRoles.reversePort
 test('a sidecar that admits no connections gets its push and its poll through its own', async () => {
   const reversePort = await freePort();
   await using leader = await localLeader(home, { namespaceRoles: { mount: 'teams', reversePort } });
@@ -539,7 +525,6 @@ test('a sidecar that admits no connections gets its push and its poll through it
   assert.equal((await leader.status()).expiring.count, 1);
 });
 
-// Proves: MemoryMonitor
 test('a lack of memory shows in the log, the metrics and the status', async () => {
   await using leader = await localLeader(home);
   leader.memory.usedBytes = 250e6;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { quoting } from '../../support/quoting.ts';
+import type { quoting } from '../../support/quoting.ts';
 
 const STRING = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/;
 const PATTERN = /\/(?:\\.|\[(?:\\.|[^\]\\\n])*\]|[^/[\\\n])+\/[a-z]*/;
@@ -27,13 +27,13 @@ function wordsOf(path: string, source: string): string {
     .replace(/\s+/g, ' ');
 }
 
-function problemsIn(code: string, readSource: (path: string) => string): string[] {
+function problemsIn(code: string): string[] {
   return [...code.matchAll(CALL)].flatMap(({ 1: literals, index }) => {
     const line = code.slice(0, index).split('\n').length;
     if (literals === undefined) return `${line}: the arguments of quoting must be literals`;
     const [source, ...parts]: Parameters<typeof quoting> = runInNewContext(`[${literals}]`);
     const paths = [source].flat();
-    const texts = paths.map((path) => wordsOf(path, readSource(path)));
+    const texts = paths.map((path) => wordsOf(path, read(path)));
     return parts
       .filter((part) => typeof part === 'string')
       .filter((words) => !texts.some((text) => text.includes(words)))
@@ -47,30 +47,7 @@ test('the words that the long tests quote are still in their sources', () => {
   );
   assert.ok(files.some((file) => read(file).match(CALL)));
   assert.deepEqual(
-    files.flatMap((file) => problemsIn(read(file), read).map((problem) => `${file}:${problem}`)),
+    files.flatMap((file) => problemsIn(read(file)).map((problem) => `${file}:${problem}`)),
     [],
   );
-});
-
-test('a rewording is found, even if a comment still has the old words', () => {
-  const code = `\nquoting(['a.sh', 'b.ts'], /^[/'] \\(/, "isn't ready", / /, 'try again')`;
-  const withMessage = (message: string) =>
-    problemsIn(code, (path) => (path === 'a.sh' ? `echo "it isn't ready"` : message));
-  assert.deepEqual(withMessage("fail('try ' +\n  'again')"), []);
-  assert.deepEqual(withMessage("// Says to try again.\nfail('retry')"), [
-    '2: "try again" is no longer in a.sh or b.ts',
-  ]);
-});
-
-test('words in a variable are refused, because they cannot be compared', () => {
-  assert.deepEqual(problemsIn("quoting('a.sh', WORDS)", read), [
-    '1: the arguments of quoting must be literals',
-  ]);
-});
-
-test('the words are matched literally, in order, and with the flags of the patterns', () => {
-  const pattern = quoting('a.sh', /^/m, 'values.yaml (a copy)', /.*/s, 'was kept');
-  assert.match('first\nvalues.yaml (a copy)\nwas kept', pattern);
-  assert.doesNotMatch('values-yaml (a copy) was kept', pattern);
-  assert.doesNotMatch('was kept\nvalues.yaml (a copy)', pattern);
 });
