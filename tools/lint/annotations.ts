@@ -22,7 +22,7 @@ const READ_IN_CEL =
   /(?<=')[a-z-]+(?=' in variables\.ourAnnotations)|(?<=ourAnnotations\[\??')[a-z-]+|(?<=ourAnnotations\.)[a-z]+\b(?!\()|(?<=variables\.lines\.)[a-z]+/g;
 
 /** What is known about the annotations. All names are without the prefix, as in `vault-env`. */
-export interface Facts {
+interface Facts {
   /** Each annotation in the table, by its key in ANNOTATION. */
   readonly table: Readonly<Record<string, string>>;
   /** Those that a pod's author writes. */
@@ -32,7 +32,7 @@ export interface Facts {
   readonly sources: Readonly<Record<string, string>>;
 }
 
-export function forgottenPlaces({ table, authors, hinted, sources }: Facts): string[] {
+function forgottenPlaces({ table, authors, hinted, sources }: Facts): string[] {
   const known = [...Object.values(table), ...NEVER_ON_A_POD];
   const read = new Set<string | undefined>();
   const problems: string[] = [];
@@ -63,7 +63,7 @@ export function forgottenPlaces({ table, authors, hinted, sources }: Facts): str
 }
 
 /** The assembler would silently leave out a variable that was defined but never used. */
-export function unusedVariables(variables: ReturnType<typeof definedVariables>): string[] {
+function unusedVariables(variables: ReturnType<typeof definedVariables>): string[] {
   return [...Map.groupBy(variables, ({ place }) => place)]
     .filter(([, copies]) => !copies.some(({ isUsed }) => isUsed))
     .map(([place, [first]]) => `${place}: no policy uses the variable ${first?.name}`);
@@ -82,9 +82,7 @@ function currentFacts(): Facts {
   };
 }
 
-if (import.meta.main) {
-  const variables = Object.keys(POLICIES).flatMap((source) => definedVariables(source));
-  const problems = [...forgottenPlaces(currentFacts()), ...unusedVariables(variables)];
-  for (const problem of problems) console.error(problem);
-  process.exitCode = problems.length === 0 ? 0 : 1;
-}
+const variables = Object.keys(POLICIES).flatMap((source) => definedVariables(source));
+const problems = [...forgottenPlaces(currentFacts()), ...unusedVariables(variables)];
+for (const problem of problems) console.error(problem);
+process.exitCode = problems.length === 0 ? 0 : 1;

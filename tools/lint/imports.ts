@@ -6,7 +6,7 @@ import { parseSync, Visitor } from 'oxc-parser';
 const TABLE = 'src/README.md';
 
 /** What the files of one folder may import. All paths are relative to src. */
-export interface ImportRule {
+interface ImportRule {
   readonly folder: string;
   readonly allowed: readonly string[];
   readonly forbidden: readonly string[];
@@ -15,7 +15,7 @@ export interface ImportRule {
 }
 
 /** Reads the table's rows: `| folders | may import | npm packages |`. */
-export function parseImportRules(markdown: string): ImportRule[] {
+function parseImportRules(markdown: string): ImportRule[] {
   const paths = (cell: string) => [...cell.matchAll(/`([^`]+)`/g)].map(([, path = '']) => path);
   const rows = markdown.split('\n').filter((line) => line.startsWith('| `'));
   return rows.flatMap((row) => {
@@ -31,7 +31,7 @@ export function parseImportRules(markdown: string): ImportRule[] {
 }
 
 /** One message for each import that the rules do not allow. `file` is relative to src. */
-export function checkImports(rules: readonly ImportRule[], file: string, source: string): string[] {
+function checkImports(rules: readonly ImportRule[], file: string, source: string): string[] {
   const [rule] = rules
     .filter(({ folder }) => matches(file, folder))
     .sort((a, b) => b.folder.length - a.folder.length);
@@ -83,11 +83,9 @@ function findImports(file: string, source: string): { specifier: string; offset:
   return found;
 }
 
-if (import.meta.main) {
-  const rules = parseImportRules(readFileSync(TABLE, 'utf8'));
-  const problems = globSync('**/*.{ts,tsx}', { cwd: 'src' }).flatMap((file) =>
-    checkImports(rules, file, readFileSync(join('src', file), 'utf8')),
-  );
-  for (const problem of problems) console.error(problem);
-  process.exitCode = problems.length === 0 ? 0 : 1;
-}
+const rules = parseImportRules(readFileSync(TABLE, 'utf8'));
+const problems = globSync('**/*.{ts,tsx}', { cwd: 'src' }).flatMap((file) =>
+  checkImports(rules, file, readFileSync(join('src', file), 'utf8')),
+);
+for (const problem of problems) console.error(problem);
+process.exitCode = problems.length === 0 ? 0 : 1;

@@ -39,7 +39,7 @@ async function versionOnPath(): Promise<string> {
 }
 
 /** @param version from `go env GOVERSION`, such as `go1.26.8`, with more after it in some builds */
-export function isNewEnough(version: string, oldest: string): boolean {
+function isNewEnough(version: string, oldest: string): boolean {
   const [found] = /\d+(\.\d+)*/.exec(version) ?? [];
   return found !== undefined && compared(found, oldest) >= 0;
 }
