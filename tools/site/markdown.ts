@@ -20,7 +20,14 @@ export interface Markdown {
       push(name: string, rule: (state: { tokens: Token[]; env: Partial<Source> }) => void): void;
     };
   };
+  readonly renderer: { render(...input: unknown[]): string };
   render(text: string, source: Source): string;
+}
+
+/** Changes the HTML of each page. */
+export function afterRendering({ renderer }: Markdown, change: (html: string) => string): void {
+  const render = renderer.render.bind(renderer);
+  renderer.render = (...input) => change(render(...input));
 }
 
 /** Makes pages that were written for the repository work on the site. A dead link fails the build. */

@@ -23,3 +23,7 @@ export function sidebarOf(contents: string): Section[] {
     })),
   }));
 }
+
+export function isInSidebar(sidebar: readonly Section[], page: string): boolean {
+  return sidebar.some(({ items }) => items.some(({ link }) => `${link}.md` === `/${page}`));
+}
