@@ -1,104 +1,83 @@
 import { parseArgs } from 'node:util';
 
-export const HELP = `Kubernetes-Vault, from nothing to an app that gets a secret by one annotation, and a sample app of
-five pods with a Vault token each.
+export const HELP = `Tries kubernetes-vault: a development Vault, \`kubernetes-vault apply\`, and two sample apps.
 
 Usage: node quick-start/quick-start.mjs up|status|down [OPTION ...]
 
-  up       install a Vault in development mode, the controllers and the sample app; run it again at
-           any time: it skips what is already done
-  status   show the running pods, the leader, the apps' credentials, and how to fix problems
+  up       install them; run it again after a failure, or after Vault has restarted
+  status   show whether Vault and the apps are ready, and run \`kubernetes-vault status\`
   down     remove everything
 
-Requires kubectl and administrator access to a cluster, such as kind, minikube or
-OpenShift Local.
+Requires kubectl, helm, make, and administrator access to a cluster, such as kind or minikube.
 
 Options:
   --context NAME        the context of the kubeconfig (default: the current one)
-  --secured             up: use TLS with an external CA, service account authentication instead of a
-                        token, and client certificates for metrics
+  --secured             up: use TLS with an external CA, and client certificates for the metrics
+                        (requires openssl)
   --image-prefix P      up: pull the images from P/kubernetes-vault:VERSION (and so on)
   --vault-image IMAGE   up: another image of OpenBao or Vault
   --vault-cli bao|vault up: the name of the Vault CLI in that image
   --timeout SECONDS     the timeout for each wait (default: 180)
-  --kubectl PATH        the kubectl to use (default: $KUBECTL, or the one on PATH)
-  --dry-run             up, down: show the steps and commands, and change nothing
+  --dry-run             up, down: print the steps and their commands, and change nothing
   --yes                 do not ask before changing the cluster
-  --help, --version
-`;
+  --help`;
 
-export type Kind = 'plain' | 'secured';
-
-/** What to install. */
-export interface Choice {
-  readonly kind: Kind;
-  readonly imagePrefix?: string | undefined;
-  readonly vaultImage?: string | undefined;
-  readonly cli: 'bao' | 'vault';
-}
-
-/** What a person asked for. */
-export interface Request extends Choice {
+export interface Options {
   readonly verb: 'up' | 'status' | 'down';
   readonly context: string | undefined;
-  readonly kubectl: string;
-  readonly timeoutMs: number;
+  readonly kind: 'plain' | 'secured';
+  readonly imagePrefix: string | undefined;
+  readonly vaultImage: string | undefined;
+  readonly vaultCli: string;
+  /** Such as `180s`. */
+  readonly timeout: string;
   readonly isDryRun: boolean;
   readonly isAgreed: boolean;
 }
 
-const OPTIONS = {
+const FLAGS = {
   context: { type: 'string' },
   secured: { type: 'boolean' },
   'image-prefix': { type: 'string' },
   'vault-image': { type: 'string' },
   'vault-cli': { type: 'string' },
-  timeout: { type: 'string' },
-  kubectl: { type: 'string' },
-  'dry-run': { type: 'boolean' },
-  yes: { type: 'boolean' },
+  timeout: { type: 'string', default: '180' },
+  'dry-run': { type: 'boolean', default: false },
+  yes: { type: 'boolean', default: false },
   help: { type: 'boolean', short: 'h' },
-  version: { type: 'boolean' },
 } as const;
 
-/** @throws Error with a message for people, after a mistake */
-export function readCommandLine(
-  args: string[],
-  env: NodeJS.ProcessEnv,
-): Request | 'help' | 'version' {
-  const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
-  if (values.help || positionals[0] === 'help') return 'help';
-  if (values.version) return 'version';
+const IMAGE = /^\w[\w.:/@-]*$/;
+/** These values become parts of shell commands without quotes. */
+const FORMATS = [
+  ['image-prefix', IMAGE, 'a registry and a path'],
+  ['vault-image', IMAGE, 'the name of an image'],
+  ['vault-cli', /^(?:bao|vault)$/, 'bao or vault'],
+  ['timeout', /^[1-9]\d*$/, 'whole seconds'],
+] as const;
+
+/** @throws Error with a message for the user */
+export function readCommandLine(args: string[]): Options | 'help' {
+  const { values, positionals } = parseArgs({ args, options: FLAGS, allowPositionals: true });
+  const verb = positionals.join(' ');
+  if (values.help || verb === 'help') return 'help';
+  if (verb !== 'up' && verb !== 'status' && verb !== 'down')
+    throw new Error('specify one command: up, status or down');
+  for (const [flag, format, expected] of FORMATS) {
+    const value = values[flag];
+    if (value !== undefined && !format.test(value))
+      throw new Error(`--${flag} takes ${expected}, not ${JSON.stringify(value)}`);
+  }
+  const isHashiCorps = /(?:^|\/)vault(?:-enterprise)?(?:[:@]|$)/.test(values['vault-image'] ?? '');
   return {
-    verb: verbOf(positionals),
-    kind: values.secured ? 'secured' : 'plain',
+    verb,
     context: values.context,
+    kind: values.secured ? 'secured' : 'plain',
     imagePrefix: values['image-prefix']?.replace(/\/+$/, ''),
     vaultImage: values['vault-image'],
-    cli: cliOf(values['vault-cli'], values['vault-image']),
-    kubectl: values.kubectl ?? (env['KUBECTL'] || 'kubectl'),
-    timeoutMs: secondsOf(values.timeout ?? '180') * 1_000,
-    isDryRun: values['dry-run'] ?? false,
-    isAgreed: values.yes ?? false,
+    vaultCli: values['vault-cli'] ?? (isHashiCorps ? 'vault' : 'bao'),
+    timeout: `${values.timeout}s`,
+    isDryRun: values['dry-run'],
+    isAgreed: values.yes,
   };
-}
-
-function verbOf([verb, ...more]: readonly string[]): Request['verb'] {
-  if (verb === undefined) throw new Error('say what to do: up, status or down');
-  if (more.length > 0) throw new Error(`one thing at a time, not ${[verb, ...more].join(' ')}`);
-  if (verb === 'up' || verb === 'status' || verb === 'down') return verb;
-  throw new Error(`"${verb}" is not up, status or down`);
-}
-
-/** HashiCorp's images are called vault, those of OpenBao by its name. */
-function cliOf(given: string | undefined, image = 'openbao'): Choice['cli'] {
-  const name = given ?? (/(?:^|\/)vault(?:-enterprise)?(?:[:@]|$)/.test(image) ? 'vault' : 'bao');
-  if (name === 'bao' || name === 'vault') return name;
-  throw new Error(`--vault-cli is bao or vault, not "${name}"`);
-}
-
-function secondsOf(text: string): number {
-  const seconds = Number(text);
-  if (text.trim() !== '' && seconds > 0 && Number.isFinite(seconds)) return seconds;
-  throw new Error(`--timeout takes seconds, not "${text}"`);
 }

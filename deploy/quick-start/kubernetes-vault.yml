@@ -6,11 +6,6 @@ kubernetes:
   watchNamespace: sample-app
   serviceNamespace: ${KUBERNETES_NAMESPACE}
   service: kubernetes-vault
-# Each watched namespace gets a role, which reads secret/apps/NAMESPACE/.
-namespaceRoles:
-  mount: quick-start-pods
-  loginMount: quick-start-accounts
-  policy: quick-start-own-folder
 # No pod gets a named AppRole without a rule.
 authorization:
   rules:

@@ -19,6 +19,9 @@ configMapGenerator:
     namespace: vault
     files:
       - vault.hcl
+    options:
+      labels:
+        app: vault
 patches:
   - path: controller.yaml
   - path: vault.yaml

@@ -1,4 +1,4 @@
-# The chart in place of the quick start's controllers: the same Vault, token, watch and rule.
+# The chart in place of the controllers of deploy/quick-start: the same Vault, token, watch and rule.
 #   helm install kv deploy/helm/kubernetes-vault -n kubernetes-vault --create-namespace \
 #     -f e2e/values/quick-start.yaml --set global.imageRegistry=local
 vault:

@@ -1,10 +1,14 @@
-import { linesOf } from '../../quick-start/steps.ts';
+import { type Options, readCommandLine } from '../../quick-start/command-line.ts';
 import { up } from '../../quick-start/up.ts';
 
-/** The commands that the quick start's `up --dry-run` prints, except for those that repair an earlier installation. */
-export function quickStartCommands(): string {
-  return [...up({ kind: 'plain', cli: 'bao' })]
-    .filter(({ isRepair }) => !isRepair)
-    .flatMap(linesOf)
-    .join('\n');
+export function quickStartOptions(...flags: readonly string[]): Options {
+  const options = readCommandLine(['up', ...flags]);
+  if (options === 'help') throw new Error('these flags only print the help');
+  return options;
+}
+
+/** The commands with which the quick start's `up` installs the overlay deploy/quick-start on an older cluster. */
+export function overlayCommands(): string {
+  const steps = up(quickStartOptions(), { supportsApply: false, hasAdmissionPolicies: false });
+  return [...steps].map(({ commands }) => commands).join('\n');
 }

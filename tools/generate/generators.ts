@@ -23,7 +23,6 @@ import { SECTIONS } from '../messages/sections.ts';
 import { POLICIES, policyFrom } from '../policies/assemble.ts';
 import { ACCESS_SCHEMA_FILE, accessSchema } from './access-schema.ts';
 import { CONFIGURATION_SCHEMA_FILE, configurationSchema } from './configuration-schema.ts';
-import { QUICK_START_POLICIES } from './quick-start-policies.ts';
 import {
   withChartVersion,
   withDownloadVersion,
@@ -58,7 +57,6 @@ const WHOLE_FILES: readonly Generator[] = [
   { files: `${CHART}/files/real-secrets/crd.yaml`, rewrite: vaultSecretCrd },
   { files: ACCESS_SCHEMA_FILE, rewrite: () => accessSchema() },
   { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },
-  ...QUICK_START_POLICIES,
   { files: SUMMARY, rewrite: () => summary(read(FULL_REPORT)) },
 ];
 

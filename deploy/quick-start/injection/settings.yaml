@@ -12,14 +12,3 @@ data:
   roleIds: "[{'approle': 'sample-app', 'namespaces': '^sample-app$', 'roleId': '313b0821-4ff6-1df8-54dd-c3eea5d3b8b1'}]"
   caConfigMap: "''"
   renew: 'true'
----
-# deploy/components/logins/settings.yaml explains these.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: kubernetes-vault-logins
-  annotations:
-    config.kubernetes.io/local-config: 'true'
-data:
-  namespaceRoles: "{'mount': 'quick-start-pods', 'loginMount': 'quick-start-accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}"
-  login: '{}'

@@ -15,7 +15,7 @@ import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { nothingLeft, objectsOfCluster } from '../../support/leftovers.ts';
 import { threeMembers } from '../../support/members.ts';
 import { podSecurityOf } from '../../support/pod-security.ts';
-import { quickStart } from '../../support/quick-start.ts';
+import { quickStart, quickStartWithOverlay } from '../../support/quick-start.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import { guide, pushImages } from '../../support/shop.ts';
 import { deletePodByForce, restart, rolledOut, scale } from '../../support/users.ts';
@@ -33,7 +33,7 @@ const SELECTOR = 'app.kubernetes.io/name=kubernetes-vault';
 const cluster = await objectsOfCluster();
 const reader = new Reader();
 
-before(diagnosed(() => quickStart('up')));
+before(diagnosed(() => quickStartWithOverlay()));
 afterEach(reportIfFailed);
 after(() => quickStart('down'));
 

@@ -1,15 +1,14 @@
 /** The life of one installation: the quick start is set up, disrupted in every way, and removed. */
 
 import assert from 'node:assert/strict';
-import { symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, test } from 'node:test';
-import { NAMESPACES } from '../../../quick-start/namespaces.ts';
+import { NAMESPACES } from '../../../quick-start/cluster.ts';
 import type { Status } from '../../../src/controller/status/status.ts';
 import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { pageOf, statusCommand } from '../../../test/support/installation/status.ts';
 import { messageFor } from '../../../test/support/messages.ts';
-import { quickStartCommands } from '../../../test/support/quick-start-commands.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import { loseSandbox, rebootNode } from '../../cluster/harm.ts';
 import { APPS, eventsOf, readyApps, servedEach, tokensWork } from '../../support/apps.ts';
@@ -34,6 +33,8 @@ import {
 } from '../../support/users.ts';
 import { vaultCli } from '../../support/vault-cli.ts';
 
+const ROOT = join(import.meta.dirname, '../../..');
+const TOKEN = /\b(?:hvs|s)\.[A-Za-z0-9_-]{20,}/;
 const NO_SUCH_ROLE = messageFor('VaultSecretFailed', 'role-missing', '"sample-app"');
 
 const cluster = await objectsOfCluster();
@@ -44,8 +45,12 @@ after(() => quickStart('down'));
 
 // The other files install with `up`.
 test('the commands of `up --dry-run` give each of an app’s five pods its own valid token', async () => {
-  const said = await reader.typed(quickStartCommands());
-  assert.doesNotMatch(said, /\b(?:hvs|s)\.[A-Za-z0-9_-]{20,}/, 'it shows a token');
+  mkdirSync(reader.path('dist'));
+  symlinkSync(join(ROOT, 'dist/command.mjs'), reader.path('dist/command.mjs'));
+  reader.installs('make', 'true');
+  reader.installs('node', `'${process.execPath}'`);
+  const commands = (await quickStart('up', '--dry-run')).replace(/^== .*/gm, '');
+  assert.doesNotMatch(await reader.typed(`exec 2>&1\n${commands}`), TOKEN, 'it shows a token');
   const pods = await readyApps(5);
   await tokensWork(pods);
   for (const pod of pods) {
@@ -77,10 +82,9 @@ test('everything runs under Pod Security `restricted`', async () => {
   assert.deepEqual(await podSecurityOf(...NAMESPACES), ['restricted']);
 });
 
-test('after them, `up` only applies the manifests again, and changes no pod', async () => {
+test('after them, `up` changes no pod', async () => {
   const before = [await readyApps(5), await readyControllers(3)].flat();
   const said = await quickStart('up');
-  assert.equal(said.match(/^ +done$/gm)?.length, 4, said);
   assert.match(said, /^GREETING: +5 characters$/m);
   const now = [await readyApps(5), await readyControllers(3)].flat();
   assert.deepEqual(now.map(uidOf).toSorted(), before.map(uidOf).toSorted());
@@ -88,28 +92,19 @@ test('after them, `up` only applies the manifests again, and changes no pod', as
 
 test('its status names the leader, and says that the five pods are served', async () => {
   const said = await quickStart('status');
-  assert.match(said, /lead|acts/);
-  assert.match(said, /5/);
+  assert.ok(said.includes((await leader()).metadata.name), said);
+  assert.match(said, /^sample-app: 5 of 5 /m);
 });
 
-test('neither `up` nor `down` touches a namespace without the program’s label', async () => {
-  await kubectl('label', 'namespace', 'vault', 'kubernetes-vault-quick-start-');
-  try {
-    for (const verb of ['up', 'down'] as const) {
-      await assert.rejects(
-        quickStart(verb),
-        quoting('quick-start/namespaces.ts', 'not created by this program: namespace', / vault\n/),
-      );
-    }
-    assert.match(await kubectl('get', 'namespace', 'vault'), /Active/);
-  } finally {
-    await kubectl('label', 'namespace', 'vault', 'kubernetes-vault-quick-start=plain');
-  }
+test('after Vault has lost its data, `status` says so, and `up` gives the apps new tokens', async () => {
+  await kubectl('delete', 'pods', '--namespace=vault', '--selector=app=vault');
+  await assert.rejects(quickStart('status'), quoting('quick-start/status.ts', 'has lost its data'));
+  await quickStart('up');
+  await tokensWork(await readyApps(5));
 });
 
 test('the guide’s tour shows a secret, a role, a delivery to each new pod, and a failover', async () => {
-  symlinkSync(join(import.meta.dirname, '../../../quick-start'), reader.path('quick-start'));
-  reader.installs('node', `'${process.execPath}'`);
+  symlinkSync(join(ROOT, 'quick-start'), reader.path('quick-start'));
   const tour = passage({ page: 'docs/start/quick-start.md', heading: 'Explore the installation' });
   const [look = '', grow = '', failOver = ''] = blocksIn(tour, 'sh');
   assert.match(await reader.typed(look), /^GREETING: +5 characters$.*^sample-app$/ms);
@@ -239,6 +234,15 @@ test('it leaves nothing behind, and can be removed twice', async () => {
   await quickStart('down');
   await nothingLeft(cluster);
   await quickStart('down');
+});
+
+test('an image that can’t be pulled ends in advice', async () => {
+  await assert.rejects(
+    quickStart('up', '--image-prefix=localhost/not-loaded'),
+    quoting('quick-start/advice.ts', 'build and load the images'),
+  );
+  await quickStart('down');
+  await nothingLeft(cluster);
 });
 
 function uidOf({ metadata }: PodSeen): string {

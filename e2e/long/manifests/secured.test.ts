@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, test } from 'node:test';
-import { NAMESPACES } from '../../../quick-start/namespaces.ts';
+import { NAMESPACES } from '../../../quick-start/cluster.ts';
 import { readyApps, tokensWork } from '../../support/apps.ts';
 import { CONTROLLERS, readyControllers } from '../../support/controllers.ts';
 import { reportIfFailed } from '../../support/diagnostics.ts';
@@ -8,7 +8,7 @@ import { kubectl } from '../../support/kubectl.ts';
 import { nothingLeft, objectsOfCluster } from '../../support/leftovers.ts';
 import { podSecurityOf } from '../../support/pod-security.ts';
 import { runIn } from '../../support/pods.ts';
-import { quickStart } from '../../support/quick-start.ts';
+import { quickStart, quickStartWithOverlay } from '../../support/quick-start.ts';
 import { vaultCli } from '../../support/vault-cli.ts';
 
 /**
@@ -31,16 +31,19 @@ const ASKS = `
 const cluster = await objectsOfCluster();
 
 afterEach(reportIfFailed);
-after(() => quickStart('down', 'secured'));
+after(() => quickStart('down'));
 
 test('S32 with a Vault whose certificate is from an external CA, five pods get valid tokens', async () => {
-  await quickStart('up', 'secured');
+  await quickStart('up', '--secured');
   await tokensWork(await readyApps(5));
 });
 
-test('a second run only applies the manifests again', async () => {
-  const said = await quickStart('up', 'secured');
-  assert.equal(said.match(/^ +done$/gm)?.length, 2, said);
+test('a second run changes no pod', async () => {
+  const uids = async () =>
+    [...(await readyApps(5)), ...(await readyControllers(3))].map(({ metadata }) => metadata.uid);
+  const before = await uids();
+  await quickStart('up', '--secured');
+  assert.deepEqual(await uids(), before);
 });
 
 test('all of it runs under Pod Security `restricted`', async () => {
@@ -48,7 +51,8 @@ test('all of it runs under Pod Security `restricted`', async () => {
 });
 
 test('no Vault token is in a Secret', async () => {
-  const secrets = await kubectl('get', 'secrets', `--namespace=${CONTROLLERS}`, '--output=name');
+  const which = [`--namespace=${CONTROLLERS}`, '--selector=owner!=helm'];
+  const secrets = await kubectl('get', 'secrets', ...which, '--output=name');
   assert.equal(secrets.trim(), '');
 });
 
@@ -68,6 +72,13 @@ test('S34 only clients with a certificate from Vault can read the metrics', asyn
 });
 
 test('it leaves nothing behind', async () => {
-  await quickStart('down', 'secured');
+  await quickStart('down');
+  await nothingLeft(cluster);
+});
+
+test('on a cluster that does not support `apply`, the overlay is installed and removed', async () => {
+  await quickStartWithOverlay('--secured');
+  await tokensWork(await readyApps(5));
+  await quickStart('down');
   await nothingLeft(cluster);
 });

@@ -23,7 +23,7 @@ import {
   podsOf,
   runIn,
 } from '../../support/pods.ts';
-import { quickStart } from '../../support/quick-start.ts';
+import { quickStart, quickStartWithOverlay } from '../../support/quick-start.ts';
 import { deletePodByForce, restart, scale } from '../../support/users.ts';
 import { vaultCli, vaultCliWith } from '../../support/vault-cli.ts';
 
@@ -34,7 +34,7 @@ const ROLE = 'auth/approle/role/sample-app';
 /** Seconds. The kubelet takes two to report the accessor, and more on a busy node. */
 const PERIOD = 8;
 
-before(diagnosed(() => quickStart('up')));
+before(diagnosed(() => quickStartWithOverlay()));
 afterEach(reportIfFailed);
 after(() => quickStart('down'));
 

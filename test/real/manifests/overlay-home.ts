@@ -9,7 +9,7 @@ import {
   type PodWish,
   sharedInstallation,
 } from '../../support/installation/installation.ts';
-import { quickStartCommands } from '../../support/quick-start-commands.ts';
+import { overlayCommands } from '../../support/quick-start-commands.ts';
 import { type ControlPlane, startControlPlane } from '../../support/real/control-plane.ts';
 import { named } from '../../support/real/kube-objects.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
@@ -26,7 +26,7 @@ export type Instead = Readonly<Record<string, string>>;
 const KUBECTL = `kubectl() {
   case "$1" in
     exec) while [ "$1" != -- ]; do shift; done; shift 2; "$OPENBAO" "$@" ;;
-    rollout) ;;
+    rollout | logs) ;;
     *) "$KUBECTL" "$@" ;;
   esac
 }`;
@@ -70,7 +70,7 @@ export async function installOverlay(overlay: Overlay, instead?: (plane: Control
 
 /** The quick start's commands come from its program, and those of the other overlays from their READMEs. */
 function commandsOf(overlay: Overlay): string {
-  if (overlay === 'quick-start') return quickStartCommands();
+  if (overlay === 'quick-start') return overlayCommands();
   return commandsIn(readFileSync(join(DEPLOY, overlay, 'README.md'), 'utf8'));
 }
 

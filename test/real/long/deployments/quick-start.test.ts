@@ -1,10 +1,8 @@
+/** The overlay deploy/quick-start, which the quick start installs where `apply` can't run. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { KUBELET_ENV_FILE } from '../../../../src/pod/secrets/plan/annotations.ts';
-import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { heldClock } from '../../../support/init/held-clock.ts';
-import { prepareInitContainer } from '../../../support/inject/inject.ts';
 import { initWithinOn } from '../../../support/installation/image.ts';
 import { leaks } from '../../../support/installation/secrets.ts';
 import { RequestFailed } from '../../../support/real/admin-client.ts';
@@ -25,7 +23,7 @@ const controller = await overlay.startController({
   '/var/run/secrets/kubernetes-vault/token': file,
 });
 
-test('after the guide’s commands, the sample app gets a token that can read its secret, and nothing else', async () => {
+test('after the quick start’s commands, the sample app gets a token that can read its secret, and nothing else', async () => {
   const pod = await (await overlay.pod()).served();
   const { clientToken } = pod.token();
   type Secret = { data: { data: { greeting: string } } };
@@ -40,43 +38,12 @@ test('after the guide’s commands, the sample app gets a token that can read it
   }
 });
 
-test('the app with one annotation gets its variable, with a role that the controller creates', async () => {
-  const at = '/api/v1/namespaces/sample-app';
-  const deployment = '/apis/apps/v1/namespaces/sample-app/deployments/annotated-app';
-  const { metadata, spec } = (await plane.request<KubeObject>('GET', deployment)).spec.template;
-  const wanted = { metadata: { ...metadata, name: 'annotated' }, spec };
-  const admitted = await until('the API server has loaded the policy', async () => {
-    const pod = await plane.request<KubeObject>('POST', `${at}/pods?dryRun=All`, wanted);
-    return pod.spec.initContainers && pod;
-  });
-  const [{ serviceAccountToken }] = admitted.spec.volumes
-    .flatMap(({ projected }: KubeObject) => projected?.sources ?? [])
-    .filter((source: KubeObject) => source.serviceAccountToken);
-  const request = { spec: { audiences: [serviceAccountToken.audience] } };
-  const account = `${at}/serviceaccounts/sample-app/token`;
-  const { status } = await plane.request<KubeObject>('POST', account, request);
-  const environment = {
-    ...prepareInitContainer(admitted, home.file('annotations')),
-    VAULT_ADDR: home.vaultAddr,
-    VAULT_LOGIN_TOKEN_FILE: home.write('account-token', status.token),
-    CREDENTIALS_PATH: home.file('annotations'),
-    ...{ VAULT_ROLE_ID: undefined, KEEP_RENEWING: undefined, STATE_PATH: undefined },
-  };
-  const pod = await overlay.pod({ environment, but: (one) => one.withNamespaceRole() });
-  await pod.ended();
-  assert.match(
-    readFileSync(home.file(`annotations/${KUBELET_ENV_FILE}`), 'utf8'),
-    /GREETING=.*hello/,
-  );
-});
-
 test("the controllers' token can neither read the app's secret, nor create an unwrapped secret_id", async () => {
   for (const [method, path] of [
     ['GET', 'secret/data/sample-app'],
     ['POST', 'auth/approle/role/sample-app/secret-id'],
     ['GET', 'auth/approle/role/sample-app/role-id'],
     ['GET', 'secret/data/apps/sample-app/web'],
-    ['GET', 'auth/quick-start-pods/role/sample-app/role-id'],
     ['GET', 'sys/policies/acl/kubernetes-vault'],
   ] as const) {
     await assert.rejects(vault.requestAs(token, method, path), isForbidden, path);
