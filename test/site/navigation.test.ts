@@ -48,7 +48,9 @@ test('a page outside the navigation has no next or previous page', () => {
 for (const ending of ['.md', '.md/']) {
   test(`a printed path that ends in ${ending} shows its page, whose links work`, async () => {
     const { page, problems } = await windowOf(1400);
-    await page.goto(`/docs/reference/commands${ending}#exit-codes`, { waitUntil: 'networkidle' });
+    await page.goto(`/docs/reference/commands${ending}#exit-codes`);
+    // The page changes its address while it loads, which ends the navigation early.
+    await page.waitForFunction("document.querySelector('#app')?.__vue_app__ !== undefined");
     assert.equal(page.url(), `${ORIGIN}/docs/reference/commands.html#exit-codes`);
     assert.equal(await page.locator('h2#exit-codes').count(), 1);
     await page.locator('main a[href*="setup.html"]').first().click();
