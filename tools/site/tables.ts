@@ -73,7 +73,7 @@ function partsOf(cell: string): { part: string; isCode: boolean }[] {
 function wordWidth(html: string, isCode: boolean): number {
   const word = html.replace(/&\w+;/g, '_');
   if (isCode) return word.length * CODE_CHARACTER + CODE_PADDING;
-  return sum([...word].map(letterWidth));
+  return sum(Array.from(word, letterWidth));
 }
 
 function letterWidth(letter: string): number {
