@@ -6,6 +6,7 @@ import { SHARED_FOLDER } from '../common/access/plan.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import {
   DEFAULT_LAYOUT,
+  hasAssumedNamespace,
   isLeftAlone,
   namespaceAssumption,
   type Target,
@@ -54,7 +55,8 @@ export function adviceFor(
   const { served = [], others = [] } = Object.groupBy(entries, ({ isServed }) =>
     isServed ? 'served' : 'others',
   );
-  const assumption = target.isNamespaceAssumed ? `Note: ${namespaceAssumption(target)}.\n` : '';
+  const isAssumed = objects.some((object) => hasAssumedNamespace(object, target));
+  const assumption = isAssumed ? `Note: ${namespaceAssumption(target)}.\n` : '';
   return [
     `${assumption}Use a real Secret (docs/how-to/real-secrets.md), and give your chart each name below instead.`,
     ...vaultSecretsFor(served, target),

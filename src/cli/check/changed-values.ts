@@ -14,12 +14,15 @@ import { text } from '../../shared/base/json.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
 import { type Finding, note } from '../common/lint/finding.ts';
+import { isVaultSecret } from '../common/model/vault-secrets.ts';
 import { annotationsOf } from '../common/model/workloads.ts';
 
 const MAY_CHANGE =
   'may give other digits than in 2.0.0, because parseJSON and multiply now keep numbers exact';
 const CHANGES =
   'gives another value than in 2.0.0, because parseJSON and multiply now keep numbers exact: make sure that the app accepts it';
+const TO_KEEP_ROUNDING =
+  'The Secret changes when you upgrade its writer. To keep the old value, write parseJSONRounded in that upgrade, and undo that before a rollback';
 const MAY_FAIL =
   "fails if the bytes that it decodes or slices aren't UTF-8 text, whereas 2.0.0 replaced such bytes";
 
@@ -43,6 +46,7 @@ export async function actualChanges(
   render: (files: readonly PlannedFile[]) => Promise<Output[]>,
 ): Promise<Finding[]> {
   const notes = injectorNotes(checked);
+  const isOfChart = checked.entries !== undefined && !isVaultSecret(checked.original);
   for (const file of templatesIn(checked.files)) {
     const possible = possibleChanges(file.source.template);
     if (possible.length === 0) continue;
@@ -51,7 +55,7 @@ export async function actualChanges(
     if (now === undefined || before === undefined) continue;
     if (now.error) notes.push(...possible.map((change) => noteOn(checked, file, change)));
     else if (!before.error && !hasSameContent(now, before))
-      notes.push(noteOn(checked, file, CHANGES));
+      notes.push(noteOn(checked, file, isOfChart ? `${CHANGES}. ${TO_KEEP_ROUNDING}` : CHANGES));
   }
   return notes;
 }

@@ -24,7 +24,9 @@ export function formatReport(report: Report, output?: string, isSearch = false):
   const others = skipped.filter(({ requestsSecrets }) => !requestsSecrets);
   const inputs = others.filter(({ kind }) => kind !== 'not-a-manifest');
   const unknown = inputs.filter(({ requestsSecrets }) => requestsSecrets === undefined);
-  const hasSummary = coverage.unrendered.length > 0 || (isSearch && results !== '');
+  const hasSummary =
+    coverage.unrendered.length > 0 ||
+    (isSearch && (results !== '' || coverage.full + coverage.partial > 0));
   const nothing = inputs.length > 0 ? NOTHING_READ : NOTHING;
   const paragraphs = [
     hasSummary ? summary(coverage) : '',

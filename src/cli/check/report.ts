@@ -8,6 +8,7 @@ import { secretAt } from '../common/inputs/lookups.ts';
 import type { Rendering } from '../common/inputs/render.ts';
 import type { Skipped } from '../common/inputs/skipped.ts';
 import type { CheckedWorkload } from '../common/lint/checked-workload.ts';
+import { isFromCluster } from '../common/lint/rules/rule.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { Target } from '../common/model/target.ts';
 import { adviceFor } from './advice.ts';
@@ -24,7 +25,7 @@ import { withScopes, workloadsOf } from './scoped-inputs.ts';
 import { sectionsFor, sectionsOfFile } from './sections.ts';
 import { examineSkipped } from './unrendered-files.ts';
 import { unrenderedObjects } from './unrendered-values.ts';
-import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
+import { callsForRealSecret, judgeNames, PROBABLY_A_TYPO, type Verdict } from './verdicts.ts';
 
 export interface ReportOptions extends Target {
   readonly strict?: boolean | undefined;
@@ -32,20 +33,26 @@ export interface ReportOptions extends Target {
   readonly exclude?: readonly string[] | undefined;
   /** The Secrets whose alarms the user knows to be false, and likewise the findings. */
   readonly accept?: readonly string[] | undefined;
+  /** Leaves out what needs no attention, which in a whole cluster would hide the rest. */
+  readonly isBrief?: boolean | undefined;
 }
 
 interface Inputs {
   readonly renderings: readonly Rendering[];
   readonly skipped: readonly Skipped[];
+  /** Whether the input is a cluster's objects from several namespaces. */
+  readonly spansNamespaces?: boolean;
 }
 
 const MAX_NAMED_INPUTS = 10;
+const ONLY_FINDINGS =
+  "Only workloads with findings are listed. To see the others, and what wasn't checked, check one namespace or add -o json.";
 const HOW_TO_RENDER =
   "Correct the cause that the beginning of this report gives for each one. If you don't deploy an input, or check it in a separate step, skip it here with --exclude PATH (docs/how-to/check-in-ci.md#if-an-input-isnt-rendered).";
 
 /** @throws InputError */
 export function report(
-  { renderings, skipped }: Inputs,
+  { renderings, skipped, spansNamespaces }: Inputs,
   options: ReportOptions,
   checked: readonly CheckedWorkload[] = workloadsOf(renderings, options),
 ): Report {
@@ -62,6 +69,9 @@ export function report(
     verdicts
       .flat()
       .filter((one) => !one.isOnlyUsedElsewhere)
+      // A whole cluster is listed without its Secrets, and one of them may have that name.
+      .filter(({ result }) => !(spansNamespaces && result === PROBABLY_A_TYPO))
+      .filter(({ result }) => !(options.isBrief && result === 'served'))
       .map((verdict) => resultOf(verdict, accept)),
   );
 
@@ -89,6 +99,7 @@ export function report(
   );
   const refusal = refusalOfUnchecked(examined, coverage, options);
   if (refusal) notes.push(refusal);
+  if (options.isBrief && coverage.full + coverage.partial > 0) notes.push(ONLY_FINDINGS);
   const workloads = distinct(sections.map(({ workload }) => workload));
 
   const usedAccepts = new Set([
@@ -170,7 +181,7 @@ function resultOf(
 }
 
 function notesOn(
-  { lookups }: Rendering,
+  { lookups, objects }: Rendering,
   verdicts: readonly Verdict[],
   { kubeVersion }: ReportOptions,
 ): string[] {
@@ -180,7 +191,7 @@ function notesOn(
       const place = printable(origin.input?.path ?? origin.file ?? 'the plain files');
       return `Note: ${sanitize(name)} reaches no pod in ${place}, although another input uses it.`;
     });
-  if (lookups === undefined && verdicts.length > 0) {
+  if (lookups === undefined && verdicts.length > 0 && !objects.every(isFromCluster)) {
     notes.push(
       "Note: manifests don't show whether a chart reads a Secret with lookup. If they come from a chart, check the chart too.",
     );

@@ -17,6 +17,7 @@ import {
   type Target,
 } from '../common/model/target.ts';
 import { withPossibleChanges } from './changed-values.ts';
+import { asWrittenByTeams } from './cluster-objects.ts';
 import { formatReport } from './format.ts';
 import { printable } from './model.ts';
 import { type ReportOptions, report } from './report.ts';
@@ -59,7 +60,7 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     // The access file takes precedence, because it may have a change that is not applied yet.
     const policies =
       stated.vault && stated.permissions === undefined ? new PolicyList() : undefined;
-    const inputs = await readInputs(stated, deps.variables, supervision);
+    const inputs = asWrittenByTeams(await readInputs(stated, deps.variables, supervision));
     using caller = stated.vault ? await logInToRead(deps, policies?.request) : undefined;
     const command =
       caller && policies
@@ -74,8 +75,9 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     const tried = caller && (await tryVault(workloads, command.show ?? [], caller));
     const checked = tried?.workloads ?? workloads.map(withPossibleChanges);
     const skipped = [...inputs.skipped, ...unreadSubfolders(inputs, command)];
-    const result = report({ ...inputs, skipped }, command, checked);
-    const printed = formatReport(result, command.output, command.recursive);
+    const isBrief = inputs.spansNamespaces && command.output !== 'json';
+    const result = report({ ...inputs, skipped }, { ...command, isBrief }, checked);
+    const printed = formatReport(result, command.output, command.recursive || isBrief);
     const hasChart = inputs.renderings.some(({ lookups }) => lookups !== undefined);
     for (const note of notesOnFlags(command, hasChart)) deps.complain(`Note: ${note}\n`);
     if (command.show === undefined) deps.print(printed);

@@ -21,6 +21,7 @@ interface SectionOptions {
   /** Each is `FINDING` or `FINDING:WORKLOAD`. */
   readonly accept: readonly string[];
   readonly strict?: boolean | undefined;
+  readonly isBrief?: boolean | undefined;
 }
 
 interface Section {
@@ -68,7 +69,9 @@ export function sectionsFor(
     const more = further.get(keyOf(subject.title, subject.origin.file)) ?? [];
     const findings = [subject, ...more].flatMap((one) => one.findings);
     if (findings.length === 0 && !subject.isListed) return [];
-    return sectionFor({ ...subject, findings: excused(findings, subject.excuses) }, options);
+    const reported = excused(findings, subject.excuses);
+    if (options.isBrief && reported.every(({ isUnchecked }) => isUnchecked)) return [];
+    return sectionFor({ ...subject, findings: reported }, options);
   });
 }
 

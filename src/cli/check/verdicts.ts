@@ -7,6 +7,7 @@ import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../shared/wire/old-kubelet.ts';
 import { secretAt } from '../common/inputs/lookups.ts';
 import { lackedConnections } from '../common/lint/network.ts';
+import { isFromCluster } from '../common/lint/rules/rule.ts';
 import { type Origin, originOf } from '../common/manifests/origins.ts';
 import { byName } from '../common/model/scope.ts';
 import type { Target } from '../common/model/target.ts';
@@ -40,6 +41,7 @@ export interface Verdict {
   readonly isOnlyUsedElsewhere: boolean;
 }
 
+export const PROBABLY_A_TYPO = 'probably a typo';
 export const REACHES_NO_POD = 'reaches no pod';
 export const NEEDS_REAL_SECRET = 'needs a real Secret';
 export const MAY_NEED_REAL_SECRET = 'may need a real Secret';
@@ -100,7 +102,11 @@ function namesOf(input: ScopedInput, target: Target): Named[] {
       )
       .map((place) => [place.value, place]),
   );
-  const inObjects = findUses(objects, target, scope);
+  const isStored = objects.every(isFromCluster);
+  const inObjects = findUses(objects, target, scope).map((use) =>
+    // The lines of kubectl's output don't help to find an object.
+    isStored ? { ...use, user: use.user.replace(' ', ` ${sanitize(use.namespace)}/`) } : use,
+  );
   const found = [
     ...usesByLookup(input, new Set(defined.keys()), target),
     ...inObjects.filter((use) => !use.isChartValue),
@@ -186,7 +192,7 @@ function judge(
   );
   const switchOn = "check the value's key, and that the part of the chart that uses it is enabled";
   const problems = {
-    'probably a typo': ifSo(
+    [PROBABLY_A_TYPO]: ifSo(
       !(isDefined || name.startsWith(FROM_VAULT_PREFIX)),
       `this names a real Secret. For a virtual Secret, write ${sanitize(name.replace(NEARLY_PREFIX, FROM_VAULT_PREFIX))}`,
     ),

@@ -293,6 +293,7 @@ test('it notes the templates whose value may differ from 2.0.0, and with --vault
   assert.deepEqual(noted(guessed), ['ID may', 'SMALL may', 'TEXT fails', 'db/id may']);
   const tried = await check(items, '--strict --vault --show ID');
   assert.deepEqual(noted(tried), ['ID gives', 'db/id gives']);
+  assert.deepEqual(tried.match(/\S+(?= gives .*write parseJSONRounded)/g), ['db/id']);
   assert.match(guessed, /^0 /);
   assert.match(tried, /^0 12345678\|/);
 

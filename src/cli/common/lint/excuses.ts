@@ -11,7 +11,14 @@ import { isTestHook } from '../references/mentions.ts';
 import { placesIn } from '../references/places.ts';
 import { type Finding, unchecked, warning } from './finding.ts';
 import { PATH_IN_TEMPLATE } from './rules/lines.ts';
-import { configMapOf, type LocatedPod, linesOf, settingsOf, templatesOf } from './rules/rule.ts';
+import {
+  configMapOf,
+  isFromCluster,
+  type LocatedPod,
+  linesOf,
+  settingsOf,
+  templatesOf,
+} from './rules/rule.ts';
 
 export interface Excuse {
   readonly reason: string;
@@ -75,13 +82,15 @@ export function excusesFor(pod: LocatedPod, environment: Environment): Excuse[] 
     ...templatesOf(pod).flatMap(({ content }) => content.split('\n').map(bareNameIn)),
     ...[...templates, others].map(placeholderIn),
   ].find(Boolean);
-  if (placeholder) add(`another tool may still fill in the placeholder ${placeholder}`);
+  // No tool fills in what the cluster has stored already.
+  const isFinal = isFromCluster(pod.original);
+  if (placeholder && !isFinal) add(`another tool may still fill in the placeholder ${placeholder}`);
 
   const [oddPart] = pod.setAside.problems;
   if (oddPart) add(`another tool may still fill in a placeholder where ${oddPart}`);
 
   const setting = settingsOf(pod).find(({ content }) => PLACEHOLDER.test(content));
-  if (setting)
+  if (setting && !isFinal)
     add(`another tool may still fill in a placeholder in ${setting.where}`, (name) =>
       ABOUT_SETTINGS.includes(name),
     );

@@ -25,6 +25,7 @@ import {
   overriddenVariables,
   ownInitContainer,
   policyRemarks,
+  startupGracePeriod,
   unknownAnnotations,
   unusablePorts,
 } from './rules/annotations.ts';
@@ -62,6 +63,7 @@ const RULES: readonly Rule[] = [
   ignoredAnnotations,
   injectorAnnotations,
   ownInitContainer,
+  startupGracePeriod,
   helmEscapes,
   trailingComments,
   misspeltVariables,

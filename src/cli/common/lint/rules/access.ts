@@ -26,6 +26,7 @@ import {
   inNamespaceOf,
   type Plan,
   type PlannedPod,
+  untried,
   type WrittenPod,
 } from './rule.ts';
 
@@ -153,14 +154,10 @@ function adviceFor(
 }
 
 /** Only the namespace role exists without anyone's help, and has rights that the check knows. */
-export function neededRole({ policy, pod, locate }: PlannedPod): Finding[] {
+export function neededRole(planned: PlannedPod): Finding[] {
+  const { policy, pod, locate } = planned;
   if (!policy.asksUs || policy.loginMethod === 'namespace') return [];
   const key = policy.loginMethod === 'role' ? ANNOTATION.role : ANNOTATION.approle;
-  return [
-    warning(
-      'needs-role',
-      `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod is allowed to use it, and which paths it can read`,
-      locate.annotation(key),
-    ),
-  ];
+  const message = `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod is allowed to use it, and which paths it can read`;
+  return [untried(planned, warning('needs-role', message, locate.annotation(key)))];
 }

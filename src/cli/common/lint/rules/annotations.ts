@@ -18,7 +18,7 @@ import { type Place, placesIn } from '../../references/places.ts';
 import { isRelease, VALUES_FIELDS } from '../../references/releases.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
 import { MAY_CHANGE } from '../unrendered/placeholders.ts';
-import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
+import { isServed, type PlannedPod, untried, type WrittenPod, withOwnExample } from './rule.ts';
 
 const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
 const LOGINS = annotationsAskingFor('login');
@@ -203,12 +203,10 @@ export function injectorAnnotations(planned: PlannedPod): Finding[] {
   }
   const value = text(annotationsOf(planned.pod)[key]) ?? '';
   if (!/^(1|t|true)$/i.test(value) || isServed(planned)) return [];
+  const message =
+    "the Vault Agent Injector's annotations were not checked: use kubernetes-vault inject --report";
   return [
-    warning(
-      'injector-annotations',
-      "the Vault Agent Injector's annotations were not checked: use kubernetes-vault inject --report",
-      planned.locate.annotation(key),
-    ),
+    untried(planned, warning('injector-annotations', message, planned.locate.annotation(key))),
   ];
 }
 
@@ -234,4 +232,16 @@ export function policyRemarks({ warnings }: PlannedPod): Finding[] {
 export function ownInitContainer({ pod }: PlannedPod): Finding[] {
   if (!(ANNOTATION.initContainer in annotationsOf(pod))) return [];
   return [unchecked("the settings of the pod's own init container were not checked")];
+}
+
+/** The sidecars that the admission policy has added are removed by now, so this sees only those that an author has declared. */
+export function startupGracePeriod({ pod }: PlannedPod): Finding[] {
+  return (pod.spec?.initContainers ?? []).flatMap(({ name, env = [], startupProbe }) => {
+    const has = (variable: string) => env.some((one) => one.name === variable);
+    if (!(has('KEEP_RENEWING') && startupProbe)) return [];
+    if (has('STARTUP_GRACE_PERIOD') && startupProbe.terminationGracePeriodSeconds) return [];
+    return note(
+      `after a restart, the sidecar ${name} revokes nothing until its startup probe has passed, even if the pod is deleted: give that probe terminationGracePeriodSeconds: 1, and set STARTUP_GRACE_PERIOD to 1s`,
+    );
+  });
 }

@@ -19,7 +19,7 @@ import type { Scope } from '../../model/scope.ts';
 import { hasAssumedNamespace, namespaceAssumption, type Target } from '../../model/target.ts';
 import { annotationsOf, type Workload } from '../../model/workloads.ts';
 import type { PlannedEntry } from '../../model/writer-entries.ts';
-import type { Finding } from '../finding.ts';
+import { type Finding, unchecked } from '../finding.ts';
 import { ANNOTATIONS_WITH_LINES, type Locator } from '../locator.ts';
 import type { OwnFolder } from '../own-folder.ts';
 
@@ -113,6 +113,18 @@ export function sourcesOf({ entries = [], locate }: LocatedPod & Pick<Plan, 'ent
 /** Puts the namespace's own folder into a message's example. */
 export function withOwnExample(message: string, folder: string): string {
   return message.replace(EXAMPLE_FOLDER, () => `${folder}/`);
+}
+
+/** Whether the object was read from a cluster, as by `kubectl get`. */
+export function isFromCluster({ metadata }: ManifestObject): boolean {
+  return Boolean(metadata?.uid && metadata.resourceVersion);
+}
+
+/** A warning of what wasn't checked before a deployment. For a deployed workload, the cluster has already tried that. */
+export function untried({ original }: WrittenPod, finding: Finding): Finding {
+  return isFromCluster(original)
+    ? { ...unchecked(finding.message), origin: finding.origin }
+    : finding;
 }
 
 /** Whether the pod has an init container, from the policy or of its own. */
