@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, isObject } from '../../shared/base/json.ts';
 import { DECIDED_VALUES, decisionOn } from '../common/configure/decided-values.ts';
+import type { Installation } from '../common/configure/installation.ts';
 import type { Objection } from '../common/configure/refusal.ts';
 import type { Situation } from '../common/configure/situation.ts';
 import { valueAt } from '../common/configure/values-files.ts';
@@ -89,6 +90,21 @@ export function downgrade(current: Revision, version: string): Objection[] {
   const lines = [
     `The cluster runs kubernetes-vault ${installed}, and this command would downgrade it to its own version, ${version}.`,
     `Install the CLI in version ${installed} (docs/how-to/install-cli.md).`,
+  ];
+  return [{ risk: 'version', lines }];
+}
+
+/** An upgrade is tested only from the last major version, and the changelog has only those steps. */
+export function skippedVersion(
+  installation: Installation | undefined,
+  version: string,
+): Objection[] {
+  const installed = installation?.deployment.metadata?.labels?.['app.kubernetes.io/version'];
+  const next = Number.parseInt(installed ?? '', 10) + 1;
+  if (!(next < Number.parseInt(version, 10))) return [];
+  const lines = [
+    `The cluster runs kubernetes-vault ${installed}, and an upgrade to ${version} would skip a major version.`,
+    `Upgrade to ${next}.0.0 first, with that version's CLI and changelog. The section for ${next}.0.0 in CHANGELOG.md says how to get them.`,
   ];
   return [{ risk: 'version', lines }];
 }

@@ -1,10 +1,13 @@
 /** Installs, upgrades or changes access: read, plan, refuse, ask, change, and try the result. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { version } from '../../shared/base/version.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { currentContextName } from '../../shared/kube/api/kubeconfig.ts';
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { ALL_OPTIONS, type SetupCommand, SetupError } from '../common/access/options/options.ts';
 import type { SetupPlan } from '../common/access/plan.ts';
+import type { AdminSession } from '../common/caller/admin-session.ts';
 import { Questions } from '../common/caller/questions.ts';
 import { describeChanges, type Step } from '../common/configure/change.ts';
 import { connectAsAdministrator } from '../common/configure/connect.ts';
@@ -15,6 +18,7 @@ import { type Planned, planChanges } from '../common/configure/plan-changes.ts';
 import { printable, Refusal, requireConsent } from '../common/configure/refusal.ts';
 import { commandLine, type RunFlags } from '../common/configure/situation.ts';
 import { changeWithHelm } from './change-with-helm.ts';
+import { warnOfDatabaseRoles } from './database-roles.ts';
 import { futureRoles } from './future-roles.ts';
 import { Helm } from './helm.ts';
 import { type HelmFlags, previewRelease } from './install.ts';
@@ -23,7 +27,10 @@ import { RunLock } from './lock.ts';
 import { findLostAccess } from './lost-access.ts';
 import { findManager, type Manager } from './manager.ts';
 import { type Outcome, withoutHelm } from './outcome.ts';
+import { warnOfPermissions } from './permissions.ts';
 import { type Release, readRelease } from './release.ts';
+import type { Rendering } from './rendering.ts';
+import { skippedVersion } from './review.ts';
 import { unlockOwnRevision } from './unlock.ts';
 import { warnOfWorkloads } from './workloads.ts';
 
@@ -60,9 +67,7 @@ async function apply(
   const { variables, directory, clock, complain } = deps;
   const print = (lines: readonly string[]) => deps.print(printable(lines));
   const progress = (line: string) => complain(printable([`kubernetes-vault: ${line}`]));
-  const flags: SetupCommand = Object.fromEntries(
-    ALL_OPTIONS.filter(({ field }) => field in command).map(({ field }) => [field, command[field]]),
-  );
+  const flags = setupFlagsIn(command);
   const options = loadOptions(flags, deps.readFile);
   if (options.output === 'terraform') throw new SetupError(NOT_FOR_TERRAFORM);
 
@@ -71,6 +76,8 @@ async function apply(
   const lock = cleanup.use(new RunLock({ client, clock, progress }));
   if (!command.dryRun) await lock.acquire();
   const { plan, installation } = await loadPlan(flags, options, { ...deps, connect: () => client });
+  const thisRun = commandLine('kubernetes-vault', deps.args);
+  requireConsent(skippedVersion(installation, version()), { ...command, thisRun });
   const { namespace } = plan;
   const { session, vaultCli } = cleanup.use(await connectAsAdministrator(plan.vault, deps));
   const helm = cleanup.use(new Helm(variables, directory, namespace));
@@ -80,8 +87,8 @@ async function apply(
     lock.isHeld && (await unlockOwnRevision(client, { namespace, release, number }));
   const { release, managedBy } = await releaseToChange(helm, manager, command.skipHelm, unlock);
 
-  const forAdvice = { thisRun: commandLine('kubernetes-vault', deps.args), vaultCli };
-  const run = { ...command, ...forAdvice, client, futureRoles, triesConnection: Boolean(release) };
+  const triesConnection = Boolean(release);
+  const run = { ...command, thisRun, vaultCli, client, futureRoles, triesConnection };
   const planned = await planChanges(session, plan, run, directory);
   const installer = release && { helm, release, flags: command, client, clock, progress };
   const preview = installer && (await previewRelease(installer, planned));
@@ -97,7 +104,7 @@ async function apply(
     ...(changes.length > 0 ? changes : ['Vault and the values are up to date.']),
   ]);
   complain(printable([...planned.warnings, ...lost.warnings]));
-  if (preview) complain(printable(await warnOfWorkloads(client, preview.rendering)));
+  complain(printable(await stepsByHand(client, session, planned, preview?.rendering)));
   if (run.dryRun) return 0;
   if (changes.length > 0 && !command.yes) {
     await confirm(deps);
@@ -127,6 +134,28 @@ async function apply(
   }
   print([...planned.notes, ...outcome.lines]);
   return outcome.code;
+}
+
+function setupFlagsIn(command: ApplyCommand): SetupCommand {
+  return Object.fromEntries(
+    ALL_OPTIONS.filter(({ field }) => field in command).map(({ field }) => [field, command[field]]),
+  );
+}
+
+/** Warns of what the run leaves for people to do. */
+async function stepsByHand(
+  client: KubeClient,
+  session: AdminSession,
+  { situation }: Planned,
+  rendering: Rendering | undefined,
+): Promise<string[]> {
+  const { plan, run } = situation;
+  const warnings = await Promise.all([
+    rendering ? warnOfWorkloads(client, rendering) : [],
+    warnOfDatabaseRoles(client, session, situation),
+    run.dryRun ? warnOfPermissions(client, plan.namespace, rendering) : [],
+  ]);
+  return warnings.flat();
 }
 
 const NOT_FOR_TERRAFORM =

@@ -46,4 +46,41 @@ test("the last release's access file is enough for an upgrade, as in a pipeline'
   assert.ok(output.includes(`from ${FORMER_VERSION} to ${version()}`), output);
   assert.deepEqual(output.match(/^ {2}Deployment \S+/gm), ['  Deployment shop/fixed:']);
   assert.match(output, /stops none of them.*\n.*change vault-on-change to restart/);
+  assert.doesNotMatch(output, /a real run|database roles/);
+});
+
+test('a dry run names the database roles of removed namespaces, and the permissions that a real run would lack', async () => {
+  const applier = new Applier(vault, plane, `${ACCESS}database-roles: [database]\n`);
+  const token = await applier.types(`exec 3>&1 >/dev/null
+    vault secrets enable database
+    for role in shop.web gone.web reports; do vault write database/roles/$role db_name=pg creation_statements=x; done
+    kubectl -n shop create serviceaccount pipeline
+    kubectl create clusterrole reader --verb=get,list --resource='*.*'
+    kubectl create clusterrolebinding reader --clusterrole=reader --serviceaccount=shop:pipeline
+    kubectl -n kubernetes-vault create role pods --verb=create,delete --resource=pods,configmaps,serviceaccounts
+    kubectl -n kubernetes-vault create rolebinding pods --role=pods --serviceaccount=shop:pipeline
+    kubectl -n shop create token pipeline >&3`);
+  const asPipeline = `KUBECONFIG=${plane.laptop({ token: token.trim() }).KUBECONFIG}`;
+  const { code, output } = await applier.applies('--dry-run', asPipeline);
+  assert.equal(code, 0, output);
+  assert.deepEqual(output.match(/^ {2}(?:database\/|in the namespace).*/gm), [
+    '  database/roles/gone.web',
+    '  in the namespace default: create, patch, delete on leases',
+    '  in the namespace kubernetes-vault: create, delete on networkpolicies',
+  ]);
+  assert.match(output, /cleanup NAMESPACE --all --dry-run/);
+});
+
+test('an upgrade that skips a major version is refused, also if another tool runs Helm', async () => {
+  const label = 'deployment/kubernetes-vault app.kubernetes.io/version=1.0.0';
+  const applier = new Applier(vault, plane, ACCESS);
+  await applier.types(`kubectl -n kubernetes-vault label --overwrite ${label}`);
+  for (const flags of ['--yes', '--yes --skip-helm']) {
+    const { code, output } = await applier.applies(flags);
+    assert.equal(code, 1, output);
+    assert.match(
+      output,
+      /runs kubernetes-vault 1\.0\.0.*Upgrade to 2\.0\.0 first.*Nothing was changed/s,
+    );
+  }
 });
