@@ -1,4 +1,4 @@
-/** The commands of docs/how-to/upgrading.md, while an app and a writer of the last release are running. */
+/** The commands of the changelog and of docs/how-to/upgrading.md, while an app and a writer of the last release are running. */
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -18,6 +18,8 @@ import { INSTALL_COMMANDS } from './installation.ts';
 import type { Team } from './team.ts';
 
 const WRITER = 'app.kubernetes.io/name=vault-secrets';
+
+const CHANGELOG = { page: 'CHANGELOG.md', heading: `Upgrade from ${FORMER_VERSION}` };
 
 const upgrading = (heading: string): Passage => guide('how-to/upgrading', heading);
 
@@ -44,14 +46,20 @@ export function upgrade(team: Team): void {
   test('the guide’s commands, which are the README’s, work with a private registry, and new pods are served meanwhile', async (t) => {
     const pods = async () => (await podsOf(namespace, '')).map(({ metadata }) => metadata.uid);
     const running = await pods();
-    const prepare = commandsIn(passage(upgrading('Get the new version'))).replace('git pull\n', '');
+    const prepare = commandsIn(passage(upgrading('Get the new version'))).replace(
+      /^git .*\n/gm,
+      '',
+    );
     const install = commandsIn(passage(upgrading('Upgrade the controllers')));
     assert.equal(prepare + install, INSTALL_COMMANDS);
     assert.match(await installation.admin.types(upgrading('Test the installation')), /\D0 failed/);
     const pushed = await installation.admin.typed(`exec 2>&1\n${prepare}`);
+    const steps = await installation.admin.typed(`exec 2>&1\n${commandsIn(passage(CHANGELOG))}`);
+    assert.match(steps, /^Would upgrade.*^Checked 2 workloads in full\.$/ms);
+    assert.doesNotMatch(steps, /warning|note:/i);
     const applying = installation.admin.typed(`exec 2>&1\n${install}`);
     const printed = await whileNewPodsAreServed(team, applying);
-    t.diagnostic(pushed + printed);
+    t.diagnostic(pushed + steps + printed);
     assert.ok(printed.includes(`from ${FORMER_VERSION} to ${version()}`), printed);
     assert.match(printed, /\D0 failed.*\n.* is ready in the cluster/);
     assert.equal(await runningVersion(), version());
