@@ -47,7 +47,7 @@ jobs:
       - name: Prepare the container
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends chromium iproute2 jq python3-pip qemu-system-x86 zstd
+          apt-get install --yes --no-install-recommends chromium iproute2 jq python3-pip qemu-system-x86 zsh zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - name: Install micromamba
         if: inputs.micromamba
