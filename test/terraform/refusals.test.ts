@@ -191,7 +191,11 @@ test('the import of a working installation is not refused', async () => {
   await new Administrator(vault).setsUp(planFor(vault, issuer));
   await crowd(vault);
   using tofu = await Tofu.initialized(vault);
-  const token = await basicRights(vault, 'prod', 'path "sys/policy" { capabilities = ["read"] }');
+  const forImport = [
+    'path "sys/policies/acl" { capabilities = ["list"] }',
+    'path "sys/policy" { capabilities = ["read"] }',
+  ];
+  const token = await basicRights(vault, 'prod', forImport.join('\n'));
   await tofu.apply(fileFor(vault, {}, { imports: true, isInstalled: true }), token);
   tofu.use(fileFor(vault, {}, { isInstalled: true }));
   await tofu.run(NO_CHANGES, token);

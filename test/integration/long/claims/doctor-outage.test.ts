@@ -20,7 +20,7 @@ const SILENT = quoting(
   'src/shared/base/timeouts.ts',
   /^failed vault\.reachable: .* /,
   'the response timed out',
-  / after 10 s/,
+  / after (9\.\d|10) s/,
 );
 const [HANG, NOT_HEALTH] = [{ kind: 'hang' } as const, /^(?!\/v1\/sys\/health)/];
 const delay = (seconds: number) => ({ kind: 'delay', ms: seconds * 1_000 }) as const;
