@@ -84,6 +84,16 @@ for (const [query, wanted] of [
   });
 }
 
+for (const [query, wanted] of [
+  ['--skip-helm', /commands|setup|gitops|access/],
+  ['needs-grant', /check-in-ci/],
+] as const) {
+  test(`a search for ${query} finds that name before the pages about its words`, async () => {
+    const [first = ''] = await search(query);
+    assert.match(first, wanted);
+  });
+}
+
 /** Where an Event that names no page has its remedy. */
 function pagesFor(reason: string, cause: string): RegExp {
   if (cause.includes('healing-') || reason.startsWith('VaultPod')) return /\/healing\./;

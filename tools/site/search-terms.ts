@@ -3,7 +3,7 @@
 /**
  * Besides words, these are terms:
  * - a page's path, as a message prints it.
- * - a name with several parts, such as vault-on-change, healing.enabled or Init:0/1, because its words occur on most pages.
+ * - a name with several parts, such as skip-helm, healing.enabled or Init:0/1, because its words occur on most pages.
  * - any four words in a row of an Event. Most of them remain when the Event has other names, and a short query has none.
  *   They begin with a quotation mark, so that no word matches them as a prefix.
  *
@@ -20,7 +20,10 @@ export const tokenize = (text: string, field?: string): string[] => {
   if (field === 'events') return phrases;
 
   const words = rest.match(/[\p{L}\p{N}]+/gu) ?? [];
-  const names = rest.match(/\bvault(?:-\w+)+|\bInit:[\w/]+|\b[a-z]\w+(?:[._][a-z]\w+)+/gi) ?? [];
+  const names = [
+    ...(rest.match(/\b(?!kubernetes-vault\b)[a-z]+(?:-\w+)+/gi) ?? []),
+    ...(rest.match(/\bInit:[\w/]+|\b[a-z]\w+(?:[._][a-z]\w+)+/gi) ?? []),
+  ];
   return field === undefined ? [...paths, ...names, ...words, ...phrases] : [...names, ...words];
 };
 
