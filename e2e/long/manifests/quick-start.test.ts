@@ -114,7 +114,8 @@ test('the guide’s tour shows a secret, a role, a delivery to each new pod, and
   const { name } = (await leader()).metadata;
   // `status` exits with 1 until the deleted controller's replacement is ready.
   const commands = failOver.replace('LEADER', name).replace(/\n$/, ' || [ $? = 1 ]');
-  const [first, second] = (await reader.typed(commands)).match(/\S+(?= is the leader$)/gm) ?? [];
+  const leaders = /\S+(?= {2,}leader\b)/g;
+  const [first, second] = (await reader.typed(commands)).match(leaders) ?? [];
   assert.equal(first, name);
   assert.equal(second, (await leader()).metadata.name);
   assert.notEqual(second, first);
