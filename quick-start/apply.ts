@@ -61,7 +61,7 @@ END${isSecured ? saveCa : ''}`,
   rm -f forward.log
   ${kubectl} port-forward -n vault deploy/vault :${isSecured ? 8202 : 8200} > forward.log &
   forward=$!
-  trap 'kill $forward; rm forward.log' EXIT
+  trap 'kill $forward 2> /dev/null || true; rm forward.log' EXIT
   until address=$(grep -s -o -m 1 '127.0.0.1:[0-9]*' forward.log); do kill -0 $forward || exit; sleep 0.2; done
   VAULT_ADDR=http://$address VAULT_TOKEN=$token node ../command.mjs apply${inContext} -f access.yaml \\
     --add-policy kubernetes-vault --timeout ${options.timeout} --yes
