@@ -236,8 +236,8 @@ export function ownInitContainer({ pod }: PlannedPod): Finding[] {
 
 /** The sidecars that the admission policy has added are removed by now, so this sees only those that an author has declared. */
 export function startupGracePeriod({ pod }: PlannedPod): Finding[] {
-  return (pod.spec?.initContainers ?? []).flatMap(({ name, env = [], startupProbe }) => {
-    const has = (variable: string) => env.some((one) => one.name === variable);
+  return (pod.spec?.initContainers ?? []).flatMap(({ name, env, startupProbe }) => {
+    const has = (variable: string) => env?.some((one) => one.name === variable);
     if (!(has('KEEP_RENEWING') && startupProbe)) return [];
     if (has('STARTUP_GRACE_PERIOD') && startupProbe.terminationGracePeriodSeconds) return [];
     return note(
