@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { parse } from 'yaml';
+import { RETRY_BACKOFF } from '../../src/pod/secrets/refresh/refresher.ts';
 import { REFRESH_AT, VAULT_SECRET } from '../../src/shared/wire/vault-secret.ts';
 import { CHART, helmSucceeds } from '../support/chart/helm.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
@@ -66,13 +67,17 @@ function create(id: string, spec: object) {
 }
 
 /** Resolves with the message. */
-function becomes(id: string, reason: string): Promise<string> {
-  return until(`${id} is ${reason}`, async () => {
-    const { metadata, status } = await plane.request<KubeObject>('GET', pathOf(id));
-    const observedGeneration = metadata.generation;
-    assert.partialDeepStrictEqual(status, { observedGeneration, conditions: [{ reason }] });
-    return status.conditions[0].message;
-  });
+function becomes(id: string, reason: string, withinMs?: number): Promise<string> {
+  return until(
+    `${id} is ${reason}`,
+    async () => {
+      const { metadata, status } = await plane.request<KubeObject>('GET', pathOf(id));
+      const observedGeneration = metadata.generation;
+      assert.partialDeepStrictEqual(status, { observedGeneration, conditions: [{ reason }] });
+      return status.conditions[0].message;
+    },
+    withinMs,
+  );
 }
 
 function secret(id: string): Promise<KubeObject> {
@@ -155,7 +160,7 @@ test("the grant that the status shows takes effect without a restart, although i
   const message = await becomes('billing/shared', 'Denied');
   const [line = ''] = /- \{.*\}$/.exec(message) ?? [];
   await setUp({ grants: parse(line) });
-  await becomes('billing/shared', 'Synced');
+  await becomes('billing/shared', 'Synced', 2 * RETRY_BACKOFF.capMs);
 });
 
 test("the access file's Secret reaches kube-system, and a new namespace, which gets no role", async () => {

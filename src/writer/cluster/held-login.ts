@@ -20,6 +20,8 @@ interface Held {
   /** Both on the monotonic clock. */
   renewAt: number;
   checkAt: number;
+  /** Whether Vault has denied a request since the last check. */
+  isSuspect: boolean;
 }
 
 /** One Vault token, which is obtained, renewed and replaced only when a refresh needs it. */
@@ -30,7 +32,7 @@ export class HeldLogin {
   #held: Held | undefined;
   #pending: Promise<Login> | undefined;
   #failure: { readonly error: unknown; readonly count: number; readonly until: number } | undefined;
-  #suspectAt = -Infinity;
+  #suspectCheckedAt = -Infinity;
 
   constructor(timing: Timing, vault: VaultClient, logIn: () => Promise<Login>) {
     this.#timing = timing;
@@ -52,10 +54,10 @@ export class HeldLogin {
 
   /** Call this when Vault has denied a request. The token may be revoked, or lack the policy of a new grant. */
   suspect(): void {
-    const now = this.#timing.clock.now();
-    if (this.#held === undefined || now < this.#suspectAt) return;
-    this.#suspectAt = now + TOKEN_CHECK_MS;
-    this.#held.checkAt = -Infinity;
+    const held = this.#held;
+    if (held === undefined) return;
+    held.isSuspect = true;
+    held.checkAt = Math.min(held.checkAt, this.#suspectCheckedAt + TOKEN_CHECK_MS);
   }
 
   /** If Vault doesn't get the request, the token expires within a day. */
@@ -73,7 +75,7 @@ export class HeldLogin {
       if (this.#held === undefined) {
         const [now, login] = [clock.now(), await this.#logIn()];
         const renewAt = now + login.leaseDurationSeconds * 500;
-        this.#held = { login, renewAt, checkAt: this.#nextCheckAt() };
+        this.#held = { login, renewAt, checkAt: this.#nextCheckAt(), isSuspect: false };
       }
       this.#failure = undefined;
       return this.#held.login;
@@ -89,14 +91,16 @@ export class HeldLogin {
   async #isStillGood(held: Held): Promise<boolean> {
     const { token, isOutdated } = held.login;
     const now = this.#timing.clock.now();
+    if (held.isSuspect) this.#suspectCheckedAt = now;
     try {
       if (now >= held.renewAt)
         held.renewAt = now + (await renewSelf(this.#vault, token)).ttlSeconds * 500;
-      else if (held.checkAt === -Infinity) await lookupSelf(this.#vault, token);
+      else if (held.isSuspect) await lookupSelf(this.#vault, token);
     } catch (error) {
       if (isVaultError(error) && !error.retryable) return false;
       throw error;
     }
+    held.isSuspect = false;
     held.checkAt = this.#nextCheckAt();
     // A token that works is kept while the writer can't ask about its role.
     return !(await isOutdated?.().catch(() => false));

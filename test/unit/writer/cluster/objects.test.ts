@@ -138,6 +138,20 @@ test('a first grant, a revoked token and half a day of running need no restart, 
   assert.deepEqual(world.events, ['shop/mail Denied', 'shop/mail Synced']);
 });
 
+test('a first grant applies at the first retry after the pause between two checks of the token', async () => {
+  using world = await served();
+  world.vault.kv.set('shared/mail', { key: 'mail-key' });
+  world.apply('shop/mail', { from: 'secret/shared/mail' });
+  await world.advanceSeconds(2);
+  grant(world, 'secret/data/shared/mail');
+  await world.advanceSeconds(10);
+  const reads = () => world.audit.filter((line) => line.endsWith('secret/data/shared/mail')).length;
+  const before = reads();
+  while (world.dataOf('shop/mail') === undefined && reads() === before)
+    await world.advanceSeconds(1);
+  assert.deepEqual(world.dataOf('shop/mail'), { key: 'mail-key' });
+});
+
 test('a policy that is taken from the role stops applying, although the token still has it', async () => {
   using world = await served();
   world.vault.kv.set('shared/mail', { key: 'mail-key' });
