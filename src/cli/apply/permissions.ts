@@ -1,6 +1,7 @@
 /** Names the permissions in Kubernetes that a real run requires besides Helm's, and that a dry run doesn't use. */
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
+import { isKubeError } from '../../shared/kube/api/kube-error.ts';
+import { review } from '../../shared/kube/self-review.ts';
 import type { AccessReview } from '../../shared/wire/kubernetes.ts';
 import type { Rendering } from './rendering.ts';
 
@@ -52,14 +53,10 @@ async function describeIfMissing(
 }
 
 async function isDenied(client: KubeClient, resourceAttributes: object): Promise<boolean> {
-  const value = { spec: { resourceAttributes } };
-  const answer = await client
-    .json<AccessReview>({
-      name: 'review a permission',
-      method: 'POST',
-      path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-      body: { contentType: 'application/json', value },
-    })
-    .catch(asKubeError);
+  const answer = await review<AccessReview>(client, 'review a permission', {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes },
+  });
   return !isKubeError(answer) && answer.status?.allowed === false;
 }

@@ -11,13 +11,9 @@ import {
   type KubeClient,
   patientKubeClient,
 } from '../../../shared/kube/api/kube-client.ts';
-import {
-  asKubeError,
-  formatRbacRule,
-  isKubeError,
-  type KubeError,
-} from '../../../shared/kube/api/kube-error.ts';
-import type { AccessReview, SelfSubjectReview, Sent } from '../../../shared/wire/kubernetes.ts';
+import { formatRbacRule, isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { review } from '../../../shared/kube/self-review.ts';
+import type { AccessReview, SelfSubjectReview } from '../../../shared/wire/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import { isUsable } from '../probe.ts';
@@ -71,17 +67,6 @@ function userOf(account: string, home: string): string {
   const [first = '', second] = account.split('/', 2);
   const [namespace, name] = second === undefined ? [home, first] : [first, second];
   return `system:serviceaccount:${namespace}:${name}`;
-}
-
-/** Has the API server review something, which every user may do. */
-function review<T extends SelfSubjectReview | AccessReview>(
-  client: KubeClient,
-  name: string,
-  value: Sent<T> & { readonly kind: string },
-): Promise<T | KubeError> {
-  const path = `/apis/${value.apiVersion}/${value.kind.toLowerCase()}s`;
-  const body = { contentType: 'application/json', value };
-  return client.json<T>({ name, method: 'POST', path, body }).catch(asKubeError);
 }
 
 /**
