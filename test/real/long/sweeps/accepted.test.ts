@@ -98,6 +98,9 @@ test('the API server accepts deploy/examples beside the quick start without a wa
 });
 
 test('the API server accepts the complete objects in the documents, and knows all of their fields', async () => {
+  const definition = `--filename=${DEPLOY}/helm/kubernetes-vault/files/real-secrets/crd.yaml`;
+  await kubectl(['apply', definition], admin);
+  await kubectl(['wait', '--for=condition=Established', definition], admin);
   const items = ['README.md', ...globSync('{docs,deploy}/**/*.md')]
     .flatMap((page) => blocksIn(readFileSync(page, 'utf8'), 'yaml'))
     .filter((block) => /^apiVersion:/m.test(block))
