@@ -175,7 +175,7 @@ describe('apps that keep their role', {
     assert.match(await withAgent(), /^shop\/web-\S+\n$/);
     await reader.types(section('Move an app'));
     assert.deepEqual(await servedFiles(), ['kubernetes-vault web', files]);
-    assert.equal(await withAgent(), '');
+    await eventually('the old pod has terminated', async () => (await withAgent()) === '');
     await reader.types(section('Roll back'));
     assert.deepEqual(await servedFiles(), [byInjector, files]);
   });
