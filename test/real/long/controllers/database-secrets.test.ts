@@ -143,15 +143,21 @@ for (const sync of [true, false]) {
   });
 }
 
+/** Until then, a restarted sidecar can't tell the end of its pod from another restart, and revokes nothing. */
+async function untilStartupProbePasses(sidecar: InitContainer): Promise<void> {
+  const headers = { 'user-agent': 'kube-probe/1.37', prefer: 'wait' };
+  await until('the startup probe passes', async () => {
+    const { host, port } = sidecar;
+    return (await post({ host, port, path: '/readyz', method: 'GET', headers })).status === 200;
+  });
+}
+
 test('a sidecar that is killed goes on with its user, which still ends with the pod', async () => {
   const path = await lastingRole('killed');
   const more = { VAULT_ADDR: vault.addr, STATE_PATH: new ScratchFolder('state').path };
   await using first = await sidecarWith(`db.json = ${path}`, more);
   const login = first.file('db.json');
-  await until('it keeps the secret fresh', async () => {
-    const { host, port } = first;
-    return (await post({ host, port, path: '/readyz', method: 'GET' })).status === 200;
-  });
+  await untilStartupProbePasses(first);
   first.signal('SIGKILL');
   const environment = { ...more, VAULT_ROLE_ID: approle.roleId('shop'), KEEP_RENEWING: 'true' };
   await using second = new InitContainer({
@@ -161,9 +167,7 @@ test('a sidecar that is killed goes on with its user, which still ends with the 
       CREDENTIALS_PATH: first.credentials,
     },
   });
-  await until('it has its files', () =>
-    second.says(quoting('src/pod/init-container.ts', /^/, 'the credential is written')),
-  );
+  await untilStartupProbePasses(second);
   const leases = () =>
     vault.request<{ data: { keys: string[] } }>('LIST', `sys/leases/lookup/${path}`);
   assert.deepEqual([first.file('db.json'), (await leases()).data.keys.length], [login, 1]);
