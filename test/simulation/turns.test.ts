@@ -30,6 +30,20 @@ for (const slow of ['get a', 'patch a', 'ConfigMap']) {
   });
 }
 
+test("while the first fetch of a workload hangs, another's secret rolls out", async () => {
+  const world = new RolloutWorld();
+  const other = world.add({ namespace: 'bank', secrets: [BANK] });
+  await world.advanceSeconds(100);
+  let hanging = 0;
+  world.latencyMs = ({ name, path }) =>
+    name.startsWith('get a') && path.includes('/shop/') && ++hanging ? HOUR_MS : 0;
+  world.add();
+  await world.advanceSeconds(100);
+  world.kv.put(BANK, 'second');
+  await world.advanceSeconds(200);
+  assert.deepEqual([hanging, other.serving()], [1, ['second', 'second', 'second']]);
+});
+
 test("while a deletion hangs, another workload's pods are replaced", async () => {
   const world = new RolloutWorld(60, { heals: true });
   const spec = { kind: 'StatefulSet', leaseSeconds: LIFE, ...ON_DELETE };
