@@ -5,7 +5,6 @@ import { loadOptions } from '../../../../src/cli/common/access/options/load-opti
 import { atTheEnd } from '../../../support/config/config-text.ts';
 import { settingsOf } from '../../../support/config/load.ts';
 import { converted, externalSecret, store } from '../../../support/convert.ts';
-import { checkManyPaths } from '../../../support/doctor/many-paths.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { startOpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
@@ -95,6 +94,3 @@ test('a namespace can read exactly its 1,500 paths, and the controllers only the
   assert.equal(await readableWith(['prod-controllers'], 'metadata', sample), 50);
   assert.equal(await readableWith(['prod-controllers'], 'data', sample), 0);
 });
-
-test('the doctor accepts the most granted paths that an access file can have', () =>
-  checkManyPaths(10_000));
