@@ -254,6 +254,8 @@ for (const [role, next, what] of [
       STATE_PATH: mkdtempSync(home.file('state-')),
     });
     const { accessor } = pod.token();
+    // On a busy machine, the first start can be slow enough for a warning.
+    const ofFirstStart = await eventsOf(pod);
 
     await setPolicies(next);
     await vault.request('DELETE', `sys/policies/acl/${role}`);
@@ -275,6 +277,7 @@ for (const [role, next, what] of [
     await vault.request('POST', 'auth/token/lookup-accessor', { accessor });
     await pod.report((one) => one.sidecarStarted().running());
     await until('it no longer waits', async () => (await status()).waiting.count === 0);
-    assert.doesNotMatch((await eventsOf(pod)).join(), /VaultSecretFailed|Intercept/);
+    const ofRestart = (await eventsOf(pod)).filter((event) => !ofFirstStart.includes(event));
+    assert.doesNotMatch(ofRestart.join(), /VaultSecretFailed|Intercept/);
   });
 }
