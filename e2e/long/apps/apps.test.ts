@@ -130,7 +130,8 @@ async function certificates(): Promise<void> {
   assert.deepEqual(certificatesIn(keystore), certificatesIn(chain));
   assert.ok(keystore.includes('BEGIN PRIVATE KEY'));
   const verified = await developer.typed(`${inApp('api')} cat /etc/tls/ca.crt > api-ca.crt
-    ${inApp('api')} cat /etc/tls/tls.crt | openssl verify -show_chain -CAfile api-ca.crt`);
+    ${inApp('api')} cat /etc/tls/tls.crt > api.crt
+    openssl verify -show_chain -CAfile api-ca.crt api.crt`);
   assert.match(verified, /OK.*intermediate-ca.*internal-ca/s);
 
   await developer.typed("sed 's/=api.shop.svc/=api.billing.svc/' api.yaml | kubectl apply -f -");
