@@ -6,6 +6,7 @@ import { parseExpiry } from '../../../../src/shared/wire/expiry.ts';
 import { appRoleOn } from '../../../support/init/app-role.ts';
 import { InitContainer } from '../../../support/init/init-container.ts';
 import { post } from '../../../support/init/post.ts';
+import { probeReadiness } from '../../../support/init/typical-sidecar.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { isRefused } from '../../../support/real/admin-client.ts';
@@ -143,21 +144,12 @@ for (const sync of [true, false]) {
   });
 }
 
-/** Until then, a restarted sidecar can't tell the end of its pod from another restart, and revokes nothing. */
-async function untilStartupProbePasses(sidecar: InitContainer): Promise<void> {
-  const headers = { 'user-agent': 'kube-probe/1.37', prefer: 'wait' };
-  await until('the startup probe passes', async () => {
-    const { host, port } = sidecar;
-    return (await post({ host, port, path: '/readyz', method: 'GET', headers })).status === 200;
-  });
-}
-
 test('a sidecar that is killed goes on with its user, which still ends with the pod', async () => {
   const path = await lastingRole('killed');
   const more = { VAULT_ADDR: vault.addr, STATE_PATH: new ScratchFolder('state').path };
   await using first = await sidecarWith(`db.json = ${path}`, more);
   const login = first.file('db.json');
-  await untilStartupProbePasses(first);
+  await until('it is ready', () => probeReadiness(first).then(() => true));
   first.signal('SIGKILL');
   const environment = { ...more, VAULT_ROLE_ID: approle.roleId('shop'), KEEP_RENEWING: 'true' };
   await using second = new InitContainer({
@@ -167,7 +159,8 @@ test('a sidecar that is killed goes on with its user, which still ends with the 
       CREDENTIALS_PATH: first.credentials,
     },
   });
-  await untilStartupProbePasses(second);
+  // Until a probe has passed, a restarted sidecar can't tell the end of its pod from another restart, and revokes nothing.
+  await until('it is ready again', () => probeReadiness(second).then(() => true));
   const leases = () =>
     vault.request<{ data: { keys: string[] } }>('LIST', `sys/leases/lookup/${path}`);
   assert.deepEqual([first.file('db.json'), (await leases()).data.keys.length], [login, 1]);
