@@ -75,7 +75,7 @@ function filesOf({ root }: UnpackedImage): string[] {
     .sort();
 }
 
-test('an image contains Node, its libraries, and one program: no shell, and nothing else to run', () => {
+test('an image contains Node, its libraries, and our code: no shell, and nothing else to run', () => {
   for (const image of images) {
     const files = filesOf(image).filter(
       (name) => !/^usr\/share\/doc\/|^var\/lib\/dpkg\//.test(name),
@@ -83,7 +83,11 @@ test('an image contains Node, its libraries, and one program: no shell, and noth
     const isPart = (name: string) =>
       new RegExp(`^app/${image.name}\\.[a-z-]+-\\w+\\.mjs$`).test(name);
     const parts: Readonly<Record<string, readonly string[]>> = {
-      'kubernetes-vault': [...files.filter(isPart), 'app/kubernetes-vault.page.mjs'],
+      'kubernetes-vault': [
+        ...files.filter(isPart),
+        'app/kubernetes-vault.page.mjs',
+        'app/kubernetes-vault-writer.mjs',
+      ],
       'kubernetes-vault-init': files.filter(isPart),
     };
     const libraries = files.filter((name) => /^lib\/(?:ld-linux|lib)[\w+-]+\.so\.\d+$/.test(name));
