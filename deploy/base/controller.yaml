@@ -83,7 +83,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: kubernetes-vault
-          image: kubernetes-vault:3.0.0-rc.1
+          image: kubernetes-vault:3.0.0
           args: [--config, /kubernetes-vault/kubernetes-vault.yml, --log-level, info]
           env:
             - name: KUBERNETES_NAMESPACE

@@ -33,7 +33,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: vault-token
-          image: kubernetes-vault-init:3.0.0-rc.1
+          image: kubernetes-vault-init:3.0.0
           # 1. It keeps running beside the app, and ends after the app. Then it revokes the token.
           restartPolicy: Always
           env:
@@ -82,7 +82,7 @@ spec:
               mountPath: /var/run/secrets/boostport.com
       containers:
         - name: renewed-app
-          image: kubernetes-vault-sample-app:3.0.0-rc.1
+          image: kubernetes-vault-sample-app:3.0.0
           securityContext: *locked
           resources:
             requests:

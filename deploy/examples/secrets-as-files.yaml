@@ -33,7 +33,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: vault-secrets
-          image: kubernetes-vault-init:3.0.0-rc.1
+          image: kubernetes-vault-init:3.0.0
           # 1. It stays beside the app, and ends after it: then it revokes the token.
           restartPolicy: Always
           env:
@@ -90,7 +90,7 @@ spec:
               mountPath: /var/run/kubernetes-vault/state
       containers:
         - name: app-with-files
-          image: kubernetes-vault-sample-app:3.0.0-rc.1
+          image: kubernetes-vault-sample-app:3.0.0
           securityContext: *locked
           resources:
             requests:

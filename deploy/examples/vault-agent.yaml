@@ -60,7 +60,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: install
-          image: kubernetes-vault-init:3.0.0-rc.1
+          image: kubernetes-vault-init:3.0.0
           env:
             - name: VAULT_ROLE_ID
               value: 313b0821-4ff6-1df8-54dd-c3eea5d3b8b1
@@ -112,7 +112,7 @@ spec:
               readOnly: true
       containers:
         - name: agent-app
-          image: kubernetes-vault-sample-app:3.0.0-rc.1
+          image: kubernetes-vault-sample-app:3.0.0
           securityContext: *locked
           resources: *small
           volumeMounts:

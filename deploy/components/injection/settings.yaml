@@ -11,7 +11,7 @@ data:
   watched: |-
     request.namespace in ['default']
   image: |-
-    'kubernetes-vault-init:3.0.0-rc.1'
+    'kubernetes-vault-init:3.0.0'
   # Variables of the init container: docs/reference/init-container.md.
   env: |-
     {'VAULT_ADDR': 'https://vault.vault:8200'}

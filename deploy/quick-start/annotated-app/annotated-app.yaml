@@ -23,7 +23,7 @@ spec:
         kubernetes.io/os: linux
       containers:
         - name: app
-          image: kubernetes-vault-sample-app:3.0.0-rc.1
+          image: kubernetes-vault-sample-app:3.0.0
           # The namespace enforces the Pod Security standard `restricted`.
           securityContext:
             runAsNonRoot: true

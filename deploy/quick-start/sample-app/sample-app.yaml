@@ -33,7 +33,7 @@ spec:
       # 2. The init container. It exits when the credential is written, and then the app starts.
       initContainers:
         - name: install
-          image: kubernetes-vault-init:3.0.0-rc.1
+          image: kubernetes-vault-init:3.0.0
           env:
             # Not a secret: bao read auth/approle/role/sample-app/role-id
             - name: VAULT_ROLE_ID
@@ -61,7 +61,7 @@ spec:
               mountPath: /var/run/secrets/boostport.com
       containers:
         - name: sample-app
-          image: kubernetes-vault-sample-app:3.0.0-rc.1
+          image: kubernetes-vault-sample-app:3.0.0
           securityContext: *locked
           resources: *small
           volumeMounts:

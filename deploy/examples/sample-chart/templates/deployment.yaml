@@ -9,7 +9,7 @@ spec:
     spec:
       containers:
         - name: app
-          image: '{{ with .Values.registry }}{{ . }}/{{ end }}{{ .Values.image | default "kubernetes-vault-sample-app:3.0.0-rc.1" }}'
+          image: '{{ with .Values.registry }}{{ . }}/{{ end }}{{ .Values.image | default "kubernetes-vault-sample-app:3.0.0" }}'
           env: [{ name: CREDENTIALS_PATH, value: /etc/auth }]
           volumeMounts: [{ name: auth, mountPath: /etc/auth }]
       volumes:

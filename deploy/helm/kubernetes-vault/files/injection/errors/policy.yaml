@@ -59,7 +59,7 @@ spec:
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
     # Overlays patch the settings by their position, so every policy has all of them, and a new one goes last.
     - name: image
-      expression: "'kubernetes-vault-init:3.0.0-rc.1'"
+      expression: "'kubernetes-vault-init:3.0.0'"
     - name: env
       expression: "{'VAULT_ADDR': 'https://vault.vault:8200'}"
     # [{'approle': 'web', 'namespaces': '^shop$', 'roleId': '…'}]
